@@ -1,7 +1,7 @@
 """Move the visitors who still use an old JVM to the active release now, with their sessions.
 
 pyinfra -y INVENTORY drain.py
-pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # stop the old JVMs instead
+pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # end the sessions that can't move
 """
 
 from session_cluster.commands.deploy import hosts, rollout, session_check

@@ -1,11 +1,12 @@
 """Makes a rollout's first plan from the hosts' state, and a new one after a refusal or failure."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
 from pyinfra import logger
 
+from roles.agent.slots.reasons import Code
 from roles.lb.backends import Backend
 from roles.profile import Profile
 from session_cluster.features.adoption.state import backends_with_visitors, forgotten_old_apps
@@ -59,6 +60,10 @@ NO_SLOT_IS_FREE = (
 UNLOADABLE = (
     "the release can't load the saved sessions, and no second JVM can keep serving them. Make the "
     f"classes in the sessions compatible. {ALLOW_LOSS} {Limit.END_IN_RESTART}"
+)
+UNFINISHED_ROLLBACK = (
+    "some visitors are still on the release that is being rolled back, because {}. Their sessions "
+    "are kept. When Redis works, move them with {drain}"
 )
 UNANNOUNCED_WAIT = (
     "requests for {slots} would have to wait for a restart, and the plan has not said so. Run the "
@@ -186,7 +191,7 @@ class CurrentPlan:
         announced_losses, self.plan = self.plan.losses, plan
         self.on_new_plan(self.site, plan)
         for where in self.plan.losses.keys() - announced_losses.keys():
-            count = self.plan.losses[where] or "all"
+            count = self.plan.losses[where] or "those that can't move"
             logger.warning(f"    Sessions that end {where}: {count}. {Limit.END}")
 
     def _refuse_unannounced_waits(self, plan: Plan) -> None:
@@ -197,14 +202,22 @@ class CurrentPlan:
 
     @property
     def _is_forced(self) -> bool:
-        return self.is_recovery or self.goal.draining == "stop"
+        return self.is_recovery or self.goal.draining == "stop" or bool(self.goal.withdrawn)
 
     def would_end_without(self, step: Step) -> bool:
         """Return whether the rollout would end the sessions that `step` doesn't move."""
         if not self._is_forced:
             return False
-        plan = plan_rollout(self.site, self.goal.after_refusal(step.action, keys_of(step.slots)))
-        return bool(plan.losses.keys() - self.plan.losses.keys())
+        goal = self.goal.after_refusal(step.action, keys := keys_of(step.slots))
+        plan = plan_rollout(self.site, replace(goal, awaiting_redis=goal.awaiting_redis | keys))
+        return not plan.losses.items() <= self.plan.losses.items()
+
+    def after_partial_move(self, slot: Slot, reason: str) -> None:
+        """Announce that a handover goes on without some sessions. The plan's steps stay."""
+        logger.warning(f"    Not all sessions on {slot} can move, because {reason}.")
+        if slot.place not in self.plan.losses:
+            self.goal = replace(self.goal, partly_moved=self.goal.partly_moved | {slot.key})
+            self._continue_with(plan_rollout(self.site, self.goal))
 
     def after_refusal(self, step: Step, problems: list[Problem]) -> None:
         """Plan again after some hosts have refused to move sessions; raises StepError.
@@ -216,6 +229,11 @@ class CurrentPlan:
         if failures := [each for each in problems if not each.is_refusal]:
             raise StepError(step, failures)
         self._record_refusal(step, problems)
+        if self.goal.withdrawn and self.goal.awaiting_redis and not self.is_recovery:
+            failure = next(each for each in problems if each.code is Code.REDIS_FAILURE)
+            drain = stop_draining_command(self.goal.revisions[failure.host][1])
+            reason = UNFINISHED_ROLLBACK.format(failure.reason, drain=drain)
+            raise StepError(step, [Problem(failure.host, reason)])
         plan = plan_rollout(self.site, self.goal)
         if plan.losses.keys() - self.plan.losses.keys() and not self._is_forced:
             raise would_end_sessions(step, problems[0], self.site)
@@ -228,6 +246,8 @@ class CurrentPlan:
                 logger.warning(f"    The sessions drain in Redis, because on {slot} {because}")
             elif self.observer.has_crashed(slot):
                 logger.warning(f"    The JVM of {slot} has crashed before its sessions had moved.")
+            elif self.goal.evicts(slot):
+                logger.warning(f"    Not all sessions on {slot} can move, because {because}")
             else:
                 verb = "drains instead" if slot.key in draining else "keeps its sessions"
                 logger.warning(f"    {slot} {verb}, because {because}")
@@ -277,17 +297,12 @@ class CurrentPlan:
         self._record_refusal(step, problems)
         for each in problems:
             logger.warning(
-                f"    The draining slot of {each.host} keeps its release, because the active "
-                f"one can't load its sessions. {Limit.STAY}"
+                f"    The draining slot of {each.host} doesn't get the active release, which "
+                f"can't load its sessions. {Limit.STAY}"
             )
 
     def _record_refusal(self, step: Step, problems: list[Problem]) -> None:
-        hosts = {each.host for each in problems}
-        staying = keys_of(slot for slot in step.slots if slot.server in hosts)
-        self.goal = self.goal.after_refusal(step.action, staying)
-        with_logins = {each.host for each in problems if each.ends_logins}
-        needed = keys_of(slot for slot in step.slots if slot.server in with_logins)
-        self.goal = replace(self.goal, staying=self.goal.staying | needed)
+        self.goal = goal_after_refusal(self.goal, step, problems)
 
     def _change_method(self, problems: list[Problem]) -> bool:
         """Switch each failed server from blue-green to a restart in place, or the reverse.
@@ -312,6 +327,22 @@ class CurrentPlan:
                     f"{name} drains its sessions instead: the release can't load them. {Limit.STAY}"
                 )
         return True
+
+
+def goal_after_refusal(goal: Goal, step: Step, problems: Sequence[Problem]) -> Goal:
+    def slots_with(some: Iterable[Problem]) -> set[str]:
+        hosts = {each.host for each in some}
+        return keys_of(slot for slot in step.slots if slot.server in hosts)
+
+    goal = goal.after_refusal(step.action, slots_with(problems))
+    incompatible = slots_with(p for p in problems if p.ends_logins or p.code is Code.OTHER_COOKIE)
+    awaiting_redis = slots_with(each for each in problems if each.code is Code.REDIS_FAILURE)
+    return replace(
+        goal,
+        staying=goal.staying | incompatible,
+        incompatible=goal.incompatible | incompatible,
+        awaiting_redis=goal.awaiting_redis | awaiting_redis,
+    )
 
 
 def _refused(host: str, refusal: str) -> StepError:

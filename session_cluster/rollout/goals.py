@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from math import ceil, floor
 
+from roles.app.facts import AppFacts
 from roles.app.serializers import may_have_own_serializer
 from roles.engine.command import Command
 from roles.engine.shares import part_of
@@ -57,7 +58,19 @@ def goal_of(run: Run) -> Goal:
     if command.installs_jar:
         watches, migrates = bool(settings.watch_seconds), changes_of(run).method
         return replace(goal, revisions=revisions, watches=watches, migrates=migrates)
-    return replace(goal, revisions=revisions, draining="move")
+    goal = replace(goal, revisions=revisions, draining="move")
+    if not command.rolls_back:
+        return goal
+    on_servers = (
+        withdrawn_by_rollback(run.facts(each), decision.revision_of(each)) for each in cluster.app
+    )
+    return replace(goal, withdrawn=frozenset().union(*on_servers))
+
+
+def withdrawn_by_rollback(facts: AppFacts, restored: str) -> set[str]:
+    """Return a server's running revisions, except for `restored` and those deployed before it."""
+    earlier = facts.history[: facts.history.index(restored)] if restored in facts.history else ()
+    return {slot.revision for slot in facts.slots} - {"", restored, *earlier}
 
 
 def with_serializer_known(goal: Goal, run: Run) -> Goal:
@@ -76,7 +89,8 @@ def recovery_goal(failed: Goal, revisions: Mapping[str, tuple[str, Profile]]) ->
     current revision.
     """
     goal = replace(failed, keep=1, watches=False, migrates="", revisions=revisions)
-    goal = replace(goal, may_end_sessions=True)
+    withdrawn = frozenset(new for name, (new, _) in failed.revisions.items() if name in revisions)
+    goal = replace(goal, may_end_sessions=True, withdrawn=withdrawn)
     return replace(goal, draining="move" if revisions else "keep", restores_same_release=False)
 
 

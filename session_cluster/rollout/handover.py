@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING
 
+from roles.agent.slots.reasons import Code
 from roles.agent.steps.slot import Actions
 from session_cluster.rollout.current_plan import CurrentPlan
 from session_cluster.rollout.plan.model import (
@@ -38,6 +39,9 @@ class Handover:
         Concurrent tests could fail, because test visitors with the same login could log each other
         out. So the servers are tested one at a time. Servers that have the same old and new
         revision share one test.
+
+        With `Slot.ends_unmovable`, a session that can't move stops no handover. That session may be
+        the test visitor's, so there is no test then.
         """
         receivers = self._active_before(step)
         # For each pair of revisions: why the moved test session failed, or None if it worked.
@@ -48,22 +52,31 @@ class Handover:
 
         def conclude(giver: Slot) -> Problem | None:
             if error := verdicts[revisions(giver)]:
-                refusal = Problem(giver.server, str(error), is_refusal=True)
+                refusal = Problem(giver.server, str(error), is_refusal=True, ends_logins=True)
                 return self.slots.act(Actions.withdraw, giver) or refusal
+            return self.slots.act(Actions.share, giver)
+
+        def after_refused_offer(giver: Slot, problem: Problem) -> Problem | None:
+            if not (giver.ends_unmovable and problem.code is Code.SESSION_OBSTACLE):
+                return problem
+            self.current.after_partial_move(giver, problem.reason)
             return self.slots.act(Actions.share, giver)
 
         def test_and_hand_over(giver: Slot) -> Problem | None:
             offer = partial(self.slots.act, Actions.offer, giver)
             try:
                 if problem := self.checks.try_handover(giver, receivers[giver.server], offer):
-                    return problem
+                    return after_refused_offer(giver, problem)
                 verdicts[revisions(giver)] = None
             except BrokenCopyError as error:
                 verdicts[revisions(giver)] = error
             return conclude(giver)
 
         def reuse_test_result(giver: Slot) -> Problem | None:
-            return self.slots.act(Actions.offer, giver) or conclude(giver)
+            problem = self.slots.act(Actions.offer, giver)
+            if problem and not verdicts[revisions(giver)]:
+                return after_refused_offer(giver, problem)
+            return conclude(giver)
 
         problems, already_tested = [], []
         for giver in step.slots:

@@ -86,7 +86,7 @@ class OutOfRedis:
         for number in range(MOST_ROUNDS):
             listed = self.list_sessions()
             if listed.failure:
-                return problems + _refusals(moving, listed.failure)
+                return problems + _refusals(moving, listed.failure, Code.REDIS_FAILURE)
             due = [slot for slot in moving if number == 0 or id_lines(listed, slot, step.owners)]
             problems += problems_of(partial(self._move_listed, listed, step), due)
             moving = [slot for slot in moving if all(slot.server != e.host for e in problems)]
@@ -118,8 +118,8 @@ def _declined_restart(slot: Slot, reason: str, code: Code = Code.OTHER) -> Probl
     return Problem(slot.server, unfit_for_memory(slot, reason), stays=stays)
 
 
-def _refusals(slots: Sequence[Slot], reason: str) -> list[Problem]:
-    return [Problem(slot.server, reason, is_refusal=True) for slot in slots]
+def _refusals(slots: Sequence[Slot], reason: str, code: Code = Code.OTHER) -> list[Problem]:
+    return [Problem(slot.server, reason, is_refusal=True, code=code) for slot in slots]
 
 
 def list_sessions(run: Run) -> SessionList:

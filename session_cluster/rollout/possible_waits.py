@@ -46,8 +46,8 @@ def possible_waits(site: Site, goal: Goal, plan: Plan) -> list[PossibleWait]:
 def _after_refusals(site: Site, goal: Goal, plan: Plan) -> Iterator[tuple[str, list[Slot]]]:
     for step in (step for step in plan.steps if step.action.has(Trait.REFUSABLE)):
         other = plan_rollout(site, goal.after_refusal(step.action, keys_of(step.slots)))
-        # Only a forced `drain` goes on if the refusal would end more sessions.
-        if other.losses.keys() <= plan.losses.keys() or goal.draining == "stop":
+        # Only an eviction goes on if the refusal would end more sessions.
+        if other.losses.keys() <= plan.losses.keys() or any(map(goal.evicts, step.slots)):
             yield f"the sessions on {listed(step.slots)} can't move", waiting_slots(other)
 
 

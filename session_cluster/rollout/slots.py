@@ -58,7 +58,7 @@ HANDOVER_PHASES: dict[SlotAction, int] = {
     Actions.share: 1,
     Actions.accept: 1,
     Actions.assign: 1,
-    Actions.stop: 2,
+    Actions.stop: 3,
 }
 
 
@@ -151,6 +151,7 @@ class SlotController:
             until=slot.until,
             process=self._facts_of(slot).process,
             must_keep_sessions=must_keep_sessions,
+            ends_unmovable=slot.ends_unmovable,
             takes_saved=slot.takes_saved,
             loads_exported=slot.loads_exported,
             redis_fault=slot.redis_fitness.fault,

@@ -21,6 +21,7 @@ from session_cluster.shared.cluster.journey import may_prove_login
 from session_cluster.shared.cluster.settings import Settings
 
 NONE_ENDS, NO_OTHERS_END = "None will end.", "No others will end."
+OTHERS_STAY = " Sessions that can't move will stay with the old JVM."
 USE_LOGIN_JOURNEY = (
     "To give them each release at the cutover, set a journey that logs in, and whose last step "
     "`shows` content that needs the login: `session-cluster docs journey`."
@@ -51,15 +52,15 @@ def sessions(
 
     `other_losses` are sentences about sessions that end for reasons outside the rollout's steps.
     """
-    is_forced = command is DRAIN and settings.allow_session_loss
     risks = [*_in_restarts(site, plan), *_when_leaving_redis(site, plan), *other_losses]
     if slots := _may_fail_to_load(site, plan, may_end_sessions(settings, command)):
         risks.append(
             f"If the release can't load the sessions on {listed(slots)}, they end. "
             f"{Limit.END_IN_RESTART}"
         )
-    if is_forced and (plan.slots(Action.HAND_OVER) or plan.emptied):
-        risks.append("Those that don't move will end, because of allow_session_loss.")
+    if plan.evicted:
+        cause = "" if command.rolls_back else ", because of allow_session_loss"
+        risks.append(f"Those that can't move will end{cause}.")
     if command.rolls_back and any(slot.loads_exported for slot in plan.slots(Action.START)):
         risks.append(
             "Any that can't leave Redis, or that the release can't load, will end. "
@@ -74,8 +75,8 @@ def sessions(
         *_in_redis(settings, command, site, plan),
         *_handovers(command, site, plan),
         *_logins_outside(plan),
-        *_moves_into_redis(site, plan, is_forced),
-        *_moves_out_of_redis(site, plan, is_forced),
+        *_moves_into_redis(site, plan),
+        *_moves_out_of_redis(site, plan),
         *_reasons_to_stay_in_redis(site),
         *risks,
         *_draining(settings, plan),
@@ -167,10 +168,11 @@ def _handovers(command: Command, site: Site, plan: Plan) -> Iterator[str]:
         release = "new" if plan.methods else "active"
         if command.rolls_back:
             release = "restored"
-        yield (
-            f"{_of_slots(site, sharing)} will move to the {release} release, unless one would not "
-            "work there."
-        )
+        is_partial = all(slot.ends_unmovable for slot in sharing)
+        condition = "" if is_partial else ", unless one would not work there"
+        yield f"{_of_slots(site, sharing)} will move to the {release} release{condition}."
+        for reason in by_reason(sharing, lambda slot: slot.sessions.reason_to_stay):
+            yield f"Some can't, because {reason}."
 
 
 def _logins_outside(plan: Plan) -> Iterator[str]:
@@ -182,10 +184,10 @@ def _logins_outside(plan: Plan) -> Iterator[str]:
         )
 
 
-def _moves_into_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str]:
+def _moves_into_redis(site: Site, plan: Plan) -> Iterator[str]:
     if moving := plan.slots(Action.MOVE):
         when = " after the watch" if plan.slots(Action.WATCH) else ""
-        others = "" if is_forced else " Sessions that can't move will stay with the old JVM."
+        others = "" if plan.evicted else OTHERS_STAY
         yield (
             f"{_of_slots(site, moving)} will move into Redis{when}. Until then, a crash of their "
             f"JVM ends them.{others}"
@@ -203,13 +205,13 @@ def _leaving_redis_in_place(site: Site, plan: Plan) -> list[Slot]:
     return [slot for slot in restarting if slot.key in in_redis and slot.profile.saves_sessions]
 
 
-def _moves_out_of_redis(site: Site, plan: Plan, is_forced: bool) -> Iterator[str]:
+def _moves_out_of_redis(site: Site, plan: Plan) -> Iterator[str]:
     if not plan.moves_out_of_redis:
         return
     when, others = " during the restart", ""
     if plan.slots(Action.MOVE_OUT):
         when = " after the watch" if plan.slots(Action.WATCH) else ""
-        others = "" if is_forced else " Sessions that can't move will stay with the old JVM."
+        others = "" if plan.evicted else OTHERS_STAY
     yield (
         f"{_counted(site.sessions_in_redis)} will move from Redis into memory{when}. From then on, "
         f"a crash of their JVM ends them.{others}"

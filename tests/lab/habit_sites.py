@@ -87,6 +87,12 @@ class HabitSites:
         return self.rig.deploy_well(*SETTINGS, script="rollback.py").output
 
     @contextmanager
+    def rolling_back(self):
+        """Yield the future of a rollback, and leave when it has ended."""
+        with ThreadPoolExecutor(1) as thread:
+            yield thread.submit(self.roll_back)
+
+    @contextmanager
     def releasing(self, name, *data, until_moved):
         """Enter when the run has moved a visitor, and leave when it has ended; yield its future."""
         with ThreadPoolExecutor(1) as thread:

@@ -93,19 +93,15 @@ class TestSameSessions:
         assert sessions_in(run.result()) in [Sessions(5 - late, late) for late in range(4)]
         assert_all_go_on(site, "b", regulars + busy)
 
-    def test_rollback_leaves_visitors_until_their_requests_have_ended(self, site, regulars, busy):
+    def test_rollback_moves_visitors_once_their_requests_have_ended(self, site, regulars, busy):
         requests = site.open_requests("cake", busy)
         requests.wait_until_stream_seems_endless()
-        with closing(regulars[1].deployed.open_stream("idle")) as idle_stream:
-            output = site.roll_back()
+        with closing(regulars[1].deployed.open_stream("idle")) as idle, site.rolling_back() as run:
             # This raises an error unless the old JVM has ended the stream properly.
-            idle_stream.read()
-        *staying, listener = busy
-        assert sessions_in(output) == Sessions(moved=3, staying=2)
-        assert (editions_of(*regulars, listener), editions_of(*staying)) == ({"a"}, {"b"})
-        requests.use_other_tabs()
-        browse(*regulars)
-        requests.finish()
+            idle.read()
+            requests.use_other_tabs()
+            requests.finish()
+        assert sessions_in(run.result()) == Sessions(moved=5)
         assert_all_go_on(site, "a", regulars + busy)
 
     def test_restart_in_place_keeps_every_session(self, site, regulars, busy):
@@ -141,7 +137,7 @@ class TestSameSessions:
         site.assert_fresh_start(stuck)
         assert_all_go_on(site, "e", regulars)
 
-    def test_releases_that_cannot_load_each_others_class_keep_their_visitors(self, site, regulars):
+    def test_changed_class_drains_in_a_release_and_ends_in_its_rollback(self, site, regulars):
         early = site.visitor("early", "coupon")
         output = site.release("f", site.jar_with_changed_coupon())
         assert sessions_in(output) == Sessions(staying=3) and "kit.habits.Coupon" in output
@@ -150,10 +146,10 @@ class TestSameSessions:
         browse(*regulars, early, late)
 
         output = site.roll_back()
-        assert sessions_in(output) == Sessions(staying=1) and "kit.habits.Coupon" in output
-        assert (editions_of(*regulars, early), editions_of(late)) == ({"e"}, {"f"})
-        browse(*regulars, early, late)
-        log_out(early, late)
+        assert sessions_in(output) == Sessions(ended=1) and "kit.habits.Coupon" in output
+        site.assert_fresh_start([late])
+        assert_all_go_on(site, "e", [*regulars, early])
+        log_out(early)
         site.assert_same_as_untouched()
 
     def test_listeners_hear_of_each_logout_once_even_if_the_jvms_stop(self, rig, site, regulars):

@@ -30,7 +30,9 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.accounts import remember_jvm
 from roles.agent.slots.counts import count_sessions, numbers_in, read_report, reason_in
 from roles.agent.slots.layout import Layout
+from roles.agent.slots.move_order import code_in
 from roles.agent.slots.names import families_of, merged_prefixes
+from roles.agent.slots.reasons import Code
 from roles.agent.slots.saved_sessions import SessionCounts
 from roles.agent.slots.slot import (
     HostSlot,
@@ -51,6 +53,8 @@ SHARED_PHASES = ("share", "leave")
 REFUSED = "refused"
 # The library's folder for scheduled jobs, next to the handovers' folders.
 JOB_LOCKS = "jobs"
+# Long enough for a typical long poll.
+OPEN_REQUEST_SECONDS = 30
 
 
 class Order(NamedTuple):
@@ -75,6 +79,13 @@ class Staying(NamedTuple):
     reason: str = ""
 
 
+class Refusal(NamedTuple):
+    """Why not all sessions can move."""
+
+    reason: str
+    code: Code = Code.OTHER
+
+
 def read_order(files: Files, layout: Layout) -> Order:
     words = files.line(layout.handover_order).split()
     return Order(words[0], words[1], tuple(words[2:])) if words else Order()
@@ -96,28 +107,37 @@ def is_leaving(files: Files, slot: HostSlot) -> bool:
     return order.phase == "leave" and order.ids[1:] == (slot.record.id,)
 
 
-def offer(machine: Machine, giver: HostSlot) -> str:
-    """Begin a handover; return why the sessions can't move, or "" on success."""
+def offer(machine: Machine, giver: HostSlot, ends_unmovable: bool) -> Refusal | None:
+    """Begin a handover; return why not all sessions can move, or None.
+
+    A refusal cancels the handover. The exception is a SESSION_OBSTACLE with `ends_unmovable`: the
+    other sessions then remain on offer.
+    """
     files, layout, receiver = machine.files, giver.layout, read_other(machine.files, giver)
     conclude(machine, layout)
     if read_order(files, layout).phase:
-        return "the last handover has not ended"
+        return Refusal("the last handover has not ended")
     slots = (receiver, giver)
     # The shared folder can belong to only one user.
     if len({user_in(files.text(slot.unit_file)) for slot in slots}) > 1:
-        return "the two slots run as different users"
+        return Refusal("the two slots run as different users")
     for slot in slots:
         if not (counts := count_sessions(machine, slot)).can_share:
-            return counts.reason_to_stay or f"the app in the slot {slot.name} can't share sessions"
+            unable = f"the app in the slot {slot.name} can't share sessions"
+            return Refusal(counts.reason_to_stay or unable)
     folder = str(int(machine.clock.now() * 1000))
     order = Order("", folder, tuple(slot.record.id for slot in slots))
+    obstacle = None
     for phase in ("copy", "rehearse"):
         answers = _send_order_and_wait(machine, order._replace(phase=phase), slots)
-        if reason := next(filter(None, map(reason_in, answers)), ""):
-            withdraw(files, giver)
-            return reason
+        for answer in filter(reason_in, answers):
+            refusal = Refusal(reason_in(answer), code_in(answer))
+            if not (ends_unmovable and refusal.code is Code.SESSION_OBSTACLE):
+                withdraw(files, giver)
+                return refusal
+            obstacle = obstacle or refusal
     files.remove(giver.path(REFUSED))
-    return ""
+    return obstacle
 
 
 def withdraw(files: Files, giver: HostSlot) -> None:
@@ -153,6 +173,21 @@ def let_go(machine: Machine, slot: HostSlot, seconds: int = 0) -> Staying:
         _send_order_and_wait(machine, order, (other, slot))
     machine.clock.wait_for(lambda: not staying(files, slot).sessions, seconds)
     return staying(files, slot)
+
+
+def await_open_requests(machine: Machine, slot: HostSlot) -> None:
+    """Before a slot stops in any case, give its open requests some time to end.
+
+    During the shutdown, the other requests of their visitors would have to wait. The count includes
+    the sessions that can't move, so don't wait if there are any.
+    """
+
+    def is_over() -> bool:
+        left = staying(machine.files, slot)
+        return bool(left.reason) or not left.sessions
+
+    let_go(machine, slot)
+    machine.clock.wait_for(is_over, OPEN_REQUEST_SECONDS)
 
 
 def staying(files: Files, slot: HostSlot) -> Staying:

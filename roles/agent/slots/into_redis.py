@@ -105,24 +105,25 @@ def move(machine: Machine, giver: HostSlot) -> Moved:
     return move_order.await_all_moved(machine, giver, order)
 
 
-def load(machine: Machine, candidate: HostSlot) -> Moved:
+def load(machine: Machine, candidate: HostSlot, ends_unmovable: bool) -> Moved:
     """Move the sessions that the old JVM has saved into Redis, either all or none.
 
+    With `ends_unmovable`, the JVM leaves out those that it can't load or store.
     Call `keep_copies` once the deploy has accepted the new JVM, `candidate`.
     """
-    moved = _load(machine, candidate)
+    moved = _load(machine, candidate, "salvage" if ends_unmovable else "load")
     # Ignore a failure if none of the saved sessions belongs to a real visitor. Only the kit's test
     # sessions are lost in that case.
     return Moved() if has_saved_none(machine.files, candidate) and moved.reason else moved
 
 
-def _load(machine: Machine, candidate: HostSlot) -> Moved:
+def _load(machine: Machine, candidate: HostSlot, phase: str) -> Moved:
     files = machine.files
     if not files.exists(f"{candidate.sessions_folder}/saved.ser"):
         return Moved()
     if not can_take(files, candidate):
         return Moved(reason=CANNOT_TAKE)
-    return _carry_out_and_withdraw(machine, "load", candidate, candidate)
+    return _carry_out_and_withdraw(machine, phase, candidate, candidate)
 
 
 def keep_copies(files: Files, layout: Layout) -> None:

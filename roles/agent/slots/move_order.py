@@ -21,7 +21,7 @@ from roles.agent.slots.layout import Layout
 from roles.agent.slots.reasons import Code, code_named
 from roles.agent.slots.slot import HostSlot, read_other
 
-MOVING_PHASES = ("move", "take", "save", "load")
+MOVING_PHASES = ("move", "take", "save", "load", "salvage")
 
 
 class MoveOrder(NamedTuple):

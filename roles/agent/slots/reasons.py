@@ -4,11 +4,15 @@ from enum import Enum
 
 
 class Code(Enum):
-    """The kinds of failure that the kit treats differently. The library sends the first two."""
+    """The kinds of failure that the kit treats differently. The library sends the first four."""
 
     # Only a fix of a class in the running release makes the sessions movable.
     CLASS_OBSTACLE = "CLASS_OBSTACLE"
     REDIS_FAILURE = "REDIS_FAILURE"
+    # In a handover: some sessions can't move, and all others can.
+    SESSION_OBSTACLE = "SESSION_OBSTACLE"
+    # In a handover: the receiver wouldn't get the visitors' cookies.
+    OTHER_COOKIE = "OTHER_COOKIE"
     OPEN_REQUESTS = "OPEN_REQUESTS"
     STILL_STARTING = "STILL_STARTING"
     OTHER = "OTHER"

@@ -98,6 +98,8 @@ class SlotOrder(NamedTuple):
     process: int
     # True if the actions `start`, `accept` and `stop` must fail rather than lose sessions.
     must_keep_sessions: bool
+    # True if the actions `offer`, `accept` and `stop` go on with the sessions that can move.
+    ends_unmovable: bool
     # True if the slot restarts to switch from in-memory sessions to Redis. The previous JVM saves
     # its sessions to disk, and the new JVM moves them into Redis.
     takes_saved: bool
@@ -255,8 +257,8 @@ class Actions:
             self._restart_supervisor()
 
     def offer(self) -> None:
-        if reason := handover.offer(self._machine, self._slot):
-            _refuse(reason)
+        if refusal := handover.offer(self._machine, self._slot, self._order.ends_unmovable):
+            _refuse(refusal.reason, refusal.code)
 
     def withdraw(self) -> None:
         handover.withdraw(self._machine.files, self._slot)
@@ -316,7 +318,9 @@ class Actions:
         if not handover.is_shared(machine.files, slot):
             self._stop_alone()
             return
-        if self._order.must_keep_sessions:
+        if self._order.ends_unmovable:
+            handover.await_open_requests(machine, slot)
+        elif self._order.must_keep_sessions:
             self._let_go()
         moved = changes.empty(machine, slot, lost=0)
         self.reply = self.reply._replace(sessions=moved, lost=moved.lost if moved else None)
@@ -384,15 +388,16 @@ class Actions:
         machine, slot = self._machine, self._slot
         if self._order.must_keep_sessions and handover.is_heir(machine.files, slot):
             _refuse_swap(Moved(reason=NOT_TAKEN))
-        moved = into_redis.load(
-            machine, read_slot(machine.files, slot.layout, slot.name, "candidate")
-        )
+        candidate = read_slot(machine.files, slot.layout, slot.name, "candidate")
+        moved = into_redis.load(machine, candidate, self._order.ends_unmovable)
         if moved.reason and self._order.must_keep_sessions:
             _refuse_swap(moved)
         saved, damaged = saved_counts(machine.files, slot)
         counts = SessionCounts(min(moved.sessions, saved - damaged), damaged)
         if moved.reason:
             counts = SessionCounts(0, saved)
+        elif self._order.ends_unmovable:
+            counts = SessionCounts(counts.kept, saved - counts.kept)
         slot = changes.accept(machine, slot, counts.lost)
         if not moved.reason:
             into_redis.keep_copies(machine.files, slot.layout)

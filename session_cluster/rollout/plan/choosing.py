@@ -8,7 +8,7 @@ from roles.agent.slots.names import FAMILY_LENGTH, families_of
 from roles.lb.backends import ID_LENGTH
 from session_cluster.rollout.plan.model import Abilities, Method, Server, Slot
 from session_cluster.rollout.plan.projection import Projection
-from session_cluster.rollout.plan.swap_into_redis import will_move_to_redis
+from session_cluster.rollout.plan.swap_into_redis import has_obstacle, will_move_to_redis
 
 
 def target_of(future: Projection, server: Server) -> Slot | None:
@@ -18,8 +18,9 @@ def target_of(future: Projection, server: Server) -> Slot | None:
     slots = [future.slots[slot.key] for slot in server.slots]
     active, other = sorted(slots, key=lambda slot: slot.state != "active")
     in_place, blue_green = updated(future, active), updated(future, other)
-    can_move = not (active.redis_fitness.obstacle or _would_get_visitors_of(future, other, active))
-    in_place = replace(in_place, takes_saved=can_move and will_move_to_redis(future.goal, active))
+    is_blocked = has_obstacle(future.goal, active) or _would_get_visitors_of(future, other, active)
+    if not is_blocked and will_move_to_redis(future.goal, active):
+        in_place = replace(in_place, takes_saved=True, ends_unmovable=future.goal.evicts(active))
     if future.runs_as(in_place):
         return None
     if future.runs_as(blue_green) and other.answers:
@@ -51,13 +52,17 @@ def _cost(future: Projection, old: Slot, new: Slot) -> float:
     A restart that preserves all sessions costs 0. Any other restart costs the expected loss plus 1.
     The extra 1 keeps the cost above 0 for a slot that has no sessions now, because a visitor may
     still log in before the restart.
+
+    An evicted slot's unsaveable sessions end in any case, so they cost nothing.
     """
-    is_harmless = old.profile == new.profile and future.survives_restart(old)
+    is_saved = old.profile.saves_sessions and old.sessions.unsaveable is not None
+    survives = future.survives_restart(old) or (is_saved and future.goal.evicts(old))
+    is_harmless = old.profile == new.profile and survives
     if is_harmless or old not in future.in_use(old.server):
         return 0
-    loss = (
-        future.site.sessions_in_redis if old.profile.in_redis else future.loss_in_restart(old, new)
-    )
+    # A move into Redis during the restart counts as a loss, so that a second JVM is preferred.
+    in_memory = future.loss_in_restart(old, replace(new, takes_saved=False))
+    loss = future.site.sessions_in_redis if old.profile.in_redis else in_memory
     return float("inf") if loss is None else loss + 1
 
 
@@ -68,7 +73,7 @@ def updated(future: Projection, slot: Slot) -> Slot:
     free = [port for port in future.goal.ports if port != other.port] or [slot.port]
     port = slot.port if slot.port in free else free[0]
     new = replace(slot, state="active", revision=revision, profile=profile, port=port, until=0)
-    if future.runs_as(new := replace(new.running(), is_bypassed=False)):
+    if future.runs_as(new := replace(new.running(), is_bypassed=False, ends_unmovable=False)):
         return new
     # If app1 returns to Redis while app2 is still `sticky`, app1 must keep its prefixes. Otherwise
     # app1 could create the session "9...". nginx would send that visitor to app2, which doesn't

@@ -49,6 +49,8 @@ class Draft:
             owners = (*future.in_memory(), *future.routed_to_redis())
             step = replace(step, strands_sessions=strands, owners=owners)
         self._append(step)
+        if action in (Action.MOVE, Action.MOVE_OUT):
+            self.plan.evicted += filter(future.goal.evicts, slots)
         # A slot that is started or checked is only a candidate. Its state changes with "accept".
         if not action.has(Trait.CANDIDATE):
             future.slots |= {slot.key: slot for slot in slots}
@@ -99,10 +101,13 @@ class Draft:
     ) -> None:
         """Take the slots' routes away, watch the slots in `watched`, and then stop `slots`."""
         # An optional stop leaves a slot running if the slot has sessions that it can't hand over.
-        is_optional = is_final and self.future.goal.draining in ("keep", "move")
+        goal = self.future.goal
+        optional = [slot for slot in slots if is_final and not goal.evicts(slot)]
+        evicted = [s for s in slots if s.is_shared and (s.ends_unmovable or goal.evicts(s))]
+        self.plan.evicted += evicted
         for slot in slots:
-            if not (is_optional and slot.is_shared):
-                self.count_loss(slot.place, slot.loss())
+            if not (slot in optional and slot.is_shared):
+                self.count_loss(slot.place, self.future.loss_in_stop(slot))
                 self.count_exclusive_redis_loss(slot)
                 if slot.sessions.staying:
                     self.plan.cut_off.append(slot)
@@ -110,7 +115,12 @@ class Draft:
         if slots or is_final:
             self.route(drains=bool(slots), is_final=is_final)
         self.add(Action.WATCH_MOVED, watched)
-        self.add(Action.STOP, [self.future.slots[slot.key] for slot in slots], is_optional)
+        stopped = self.future.slots
+        forced = (slot for slot in slots if slot not in optional)
+        self.add(
+            Action.STOP, (replace(stopped[s.key], ends_unmovable=s in evicted) for s in forced)
+        )
+        self.add(Action.STOP, [stopped[slot.key] for slot in optional], is_optional=True)
 
     def projected_site(self) -> Site:
         """Return the site as it will be after the steps added so far."""

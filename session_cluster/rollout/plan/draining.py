@@ -1,6 +1,6 @@
 """Decides whether a draining slot hands its sessions over, restarts, stops or goes on draining."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from session_cluster.rollout.plan import logins, swap_into_redis, swap_out_of_redis
@@ -21,6 +21,10 @@ def free_slots(draft: Draft) -> None:
     def patched() -> list[Slot]:
         return [slot for slot in future.draining() if slot.server == goal.suspends]
 
+    def would_end_all(slot: Slot) -> bool:
+        is_stopped = len(goal.ports) == 1 or (goal.evicts(slot) and _has_other_profile(goal, slot))
+        return is_stopped and goal.may_end_sessions
+
     # If the active JVM has crashed and the draining JVM serves its visitors, make the draining slot
     # active again, and stop the crashed slot.
     for slot in (slot for slot in blocking() + patched() if _serves_as_fallback(future, slot)):
@@ -32,7 +36,7 @@ def free_slots(draft: Draft) -> None:
     for slot in (slot for slot in blocking() if _is_vacant(future, slot)):
         abilities = replace(slot.abilities, can_share=False)
         future.note(replace(slot.with_session_count(0), abilities=abilities))
-    hand_over(draft, (slot for slot in blocking() if _must_hand_over(goal, slot)))
+    hand_over(draft, (slot for slot in blocking() if _must_hand_over(goal, slot)), would_end_all)
     logins.bypass(draft, (slot for slot in blocking() if _must_hand_over(goal, slot)))
     swap_into_redis.move(draft, (slot for slot in blocking() if _has_other_profile(goal, slot)))
     if any(slot.profile.in_redis and _has_other_profile(goal, slot) for slot in blocking()):
@@ -87,26 +91,29 @@ def _has_other_profile(goal: Goal, slot: Slot) -> bool:
     return slot.profile != goal.revisions[slot.server][1]
 
 
-def hand_over(draft: Draft, slots: Iterable[Slot]) -> None:
-    able = [slot for slot in slots if _can_hand_over(draft.future, slot)]
+def hand_over(
+    draft: Draft, slots: Iterable[Slot], ends_unmovable: Callable[[Slot], bool] = lambda _: False
+) -> None:
+    givers = (replace(slot, ends_unmovable=ends_unmovable(slot)) for slot in slots)
+    able = [slot for slot in givers if _can_hand_over(draft.future, slot)]
     draft.add(Action.HAND_OVER, able)
     for slot in able:
         draft.future.note_sharing(slot)
+        if slot.key in draft.future.goal.partly_moved:
+            draft.count_loss(slot.place, None)
 
 
 def _can_hand_over(future: Projection, slot: Slot) -> bool:
     """Return whether the active slot is expected to accept a draining slot's sessions."""
-    if (
-        not future.goal.hands_over
-        or slot.sessions.reason_to_stay
-        or slot.key in future.goal.staying
-    ):
+    may_leave_some = slot.ends_unmovable and not slot.sessions.are_hidden
+    has_obstacle = slot.sessions.reason_to_stay and not may_leave_some
+    if has_obstacle or not future.goal.hands_over or slot.key in future.goal.staying:
         return False
     are_able = slot.abilities.can_share and future.other(slot).abilities.can_share
     return are_able and future.can_send_to_active(slot)
 
 
-def fates(future: Projection, is_forced: bool) -> tuple[list[Slot], list[Slot], list[Slot]]:
+def fates(future: Projection) -> tuple[list[Slot], list[Slot], list[Slot]]:
     """Return the draining slots to restart with the active revision, to stop, and to leave unmoved.
 
     See `Plan.unmoved`. All other draining slots need no change before the cutover.
@@ -117,13 +124,15 @@ def fates(future: Projection, is_forced: bool) -> tuple[list[Slot], list[Slot], 
             continue
         # A server has no active slot if its first deploy was interrupted just before "accept".
         revision = (future.active(slot.server) or [slot])[0].revision
-        must_move = future.goal.draining in ("move", "force") or slot.key in future.paused
+        is_forced = future.goal.evicts(slot) or bool(future.paused)
+        must_move = future.goal.draining != "keep" or slot.key in future.paused
         moves = must_move and slot.revision != revision
         # `drain` has no revision to enforce, so it ends sessions only when told to "stop".
         may_end = is_forced or bool(future.goal.revisions) or slot.loss() == 0
         is_inaccessible = slot.profile.saves_sessions and slot.sessions.unsaveable is None
-        is_lost = moves and may_end and is_inaccessible
-        if is_lost or future.goal.draining == "stop" or slot not in future.in_use(slot.server):
+        is_lost = moves and ((may_end and is_inaccessible) or _is_restart_futile(future, slot))
+        is_stopped = future.goal.draining == "stop" and not _is_kept_by_restart(future, slot)
+        if is_lost or is_stopped or slot not in future.in_use(slot.server):
             stopping.append(slot)
         elif moves and (is_forced or future.survives_restart(slot)):
             # If the kit supports the app's Spring Session setup, the restarted JVM can export
@@ -140,6 +149,30 @@ def fates(future: Projection, is_forced: bool) -> tuple[list[Slot], list[Slot], 
     return restarting, stopping, unmoved
 
 
+def _is_restart_futile(future: Projection, slot: Slot) -> bool:
+    """Return whether the active revision has failed to serve an evicted slot's visitors."""
+    has_refused = slot.profile.in_redis and slot.key in future.goal.staying
+    return future.goal.evicts(slot) and (has_refused or slot.key in future.goal.incompatible)
+
+
+def _is_kept_by_restart(future: Projection, slot: Slot) -> bool:
+    """Return whether a restart in this rollout takes sessions to the active revision."""
+    observed = next(each for each in future.site.slots if each.key == slot.key)
+    active = future.other(slot)
+    has_saveable = (slot.sessions.count or 0) > (slot.sessions.unsaveable or 0)
+    can_move = has_saveable and slot.abilities.can_share and slot.profile == active.profile
+    return can_move and observed.revision != active.revision
+
+
+def is_restart_forced(future: Projection, restarted: Slot) -> bool:
+    """Return whether a draining slot restarts even if some of its sessions don't load.
+
+    A slot that uses Redis declines only if the active revision can't use Redis. It then stops.
+    """
+    old = future.slots[restarted.key]
+    return bool(future.paused) or (future.goal.evicts(old) and not old.profile.in_redis)
+
+
 def _can_swap(future: Projection, slot: Slot) -> bool:
     return swap_into_redis.can_move(future, slot) or swap_out_of_redis.can_move(future, slot)
 
@@ -150,10 +183,19 @@ def finish_swap(draft: Draft) -> None:
     draining = draft.future.draining()
     vacant = [slot for slot in draining if slot.profile.in_redis and slot.is_vacant]
     stopping = swap_into_redis.move(draft, draining) + vacant
-    if draft.future.goal.draining == "stop":
-        stopping = [slot for slot in draft.future.draining() if _can_swap(draft.future, slot)]
+    stopping += [
+        slot
+        for slot in draft.future.draining()
+        if slot not in stopping and _can_swap(draft.future, slot)
+        if _stops_after_refused_move(draft.future.goal, slot)
+    ]
     if stopping:
         # The first watch hasn't seen the moved sessions. Keep their old JVMs during the second
         # watch, so that a rollback needs no start.
         is_watched = draft.future.goal.watches and keys_of(stopping) & keys_of(draft.plan.emptied)
         draft.stop(stopping, is_final=True, watched=draft.future.active() if is_watched else ())
+
+
+def _stops_after_refused_move(goal: Goal, slot: Slot) -> bool:
+    """A rollback doesn't end the sessions that will move by themselves once Redis works again."""
+    return goal.draining == "stop" or (goal.evicts(slot) and slot.key not in goal.awaiting_redis)

@@ -131,6 +131,9 @@ class Slot:
     # Whether a restart in place changes this slot to `sticky`. The new JVM loads its share of the
     # sessions from Redis.
     loads_exported: bool = False
+    # In a step that moves the slot's sessions: whether those that can't move end, instead of
+    # keeping all the others from moving.
+    ends_unmovable: bool = False
     unwatched_since: int = 0
     session_seconds: int = DEFAULT_SESSION_SECONDS
 
@@ -172,7 +175,7 @@ class Slot:
         if not self.runs or self.profile.in_redis:
             return 0
         if self.is_shared:
-            return self.sessions.unmovable
+            return max(self.sessions.unmovable, self.sessions.unsaveable or 0)
         is_saved = self.profile.saves_sessions and next_profile.saves_sessions
         unsaveable = self.sessions.unsaveable
         return unsaveable if is_saved and unsaveable is not None else self.sessions.count
@@ -259,10 +262,12 @@ class Goal:
     # What happens to a draining slot that still serves visitors with another revision:
     # - "keep": the slot may go on draining with that revision.
     # - "move": the slot hands its sessions over to the active slot, or restarts with the active
-    #   revision. The restart is skipped if it could lose or damage sessions.
-    # - "force": like "move", but lost or damaged sessions are acceptable.
-    # - "stop": the slot stops.
+    #   revision. Neither happens if it could lose or damage a session.
+    # - "force": like "move", but the sessions that can't move end.
+    # - "stop": like "force", and a slot stops unless only a restart can keep its sessions.
     draining: Literal["keep", "move", "force", "stop"] = "keep"
+    # The revisions that a rollback takes back. Their slots are treated as with "force".
+    withdrawn: frozenset[str] = frozenset()
     # True with the setting `allow_session_loss`, and in a rollback or a recovery.
     may_end_sessions: bool = False
     # The setting `handover`: whether sessions may move between running JVMs, or to and from Redis.
@@ -272,6 +277,12 @@ class Goal:
     # The keys of the slots on which an attempt to move the sessions has failed during this command.
     # A new plan doesn't repeat the attempt.
     staying: frozenset[str] = frozenset()
+    # The keys of the slots in `staying` whose sessions wouldn't work after a restart either.
+    incompatible: frozenset[str] = frozenset()
+    # The keys of the slots whose move has stopped because Redis has failed. The JVMs resume it.
+    awaiting_redis: frozenset[str] = frozenset()
+    # The keys of the slots whose handover has gone on without some of their sessions.
+    partly_moved: frozenset[str] = frozenset()
     # Whether the journey may show that a login from the old JVM works on the new one.
     tries_logins: bool = False
     # The keys of the slots for which this command has failed to show that. If the login itself has
@@ -309,6 +320,10 @@ class Goal:
     def moves_sessions_in_swap(self) -> bool:
         """Whether a swap moves the sessions. With `linger`, a deploy lets them drain instead."""
         return self.hands_over and not (self.lingers and self.draining == "keep")
+
+    def evicts(self, slot: Slot) -> bool:
+        """Return whether a slot's visitors must leave its revision, even if sessions end."""
+        return self.draining in ("force", "stop") or slot.revision in self.withdrawn
 
     def after_refusal(self, action: Action, slots: set[str]) -> "Goal":
         """Return a new goal after `slots` have refused `action`, so that no plan retries it."""
@@ -370,6 +385,8 @@ class Plan:
     # The draining slots that must stop although they have not yet handed all their sessions over to
     # the active slot.
     cut_off: list[Slot] = field(default_factory=list)
+    # The slots whose sessions move one by one. A session that turns out not to move ends.
+    evicted: list[Slot] = field(default_factory=list)
     # The slots with in-memory sessions that a slot with sessions in Redis replaces.
     swapping: list[Slot] = field(default_factory=list)
     # Why Java's serialization can't store their sessions in Redis, or "". If that is only a lost
@@ -416,13 +433,6 @@ class Plan:
         return any(
             step.action is Action.START and step.slots[0].state == "active" for step in after_reload
         )
-
-    @property
-    def risks_sessions(self) -> bool:
-        """Whether the plan ends sessions, or restarts a JVM whose successor must load them."""
-        reloads = any(slot.profile.saves_sessions for slot in self.held)
-        exports = any(slot.loads_exported for slot in self.slots(Action.START))
-        return bool(self.losses) or self.gives_up_redis or reloads or exports
 
     @property
     def standby(self) -> list[Slot]:

@@ -7,6 +7,8 @@ A run may be killed after any step, so each step keeps these invariants:
 4. A session that has ended never becomes valid again.
 5. No visitor reaches the previous revision while a run carries out a database migration that
    breaks that revision.
+
+After a rollback, no visitor reaches a withdrawn revision (`Goal.withdrawn`).
 """
 
 from collections.abc import Sequence
@@ -105,7 +107,7 @@ def _note_method(draft: Draft, new: Slot) -> None:
 def _hand_over(draft: Draft) -> None:
     future, goal = draft.future, draft.future.goal
     if goal.draining != "keep":
-        draining.hand_over(draft, future.draining())
+        draining.hand_over(draft, future.draining(), goal.evicts)
     elif not goal.lingers:
         # If a slot has a deadline, an earlier run has already decided to let that slot drain.
         draining.hand_over(draft, (slot for slot in future.draining() if not slot.until))
@@ -122,9 +124,11 @@ def _watched(draft: Draft) -> list[Slot]:
 
 def _restart_draining_slots(draft: Draft) -> list[Slot]:
     """Restart the draining slots that need the active revision; return those that must stop."""
-    is_forced = draft.future.goal.draining == "force" or bool(draft.future.paused)
-    restarting, stopping, draft.plan.unmoved = draining.fates(draft.future, is_forced)
-    restarts.start(draft, restarting, is_optional=not is_forced)
+    restarting, stopping, draft.plan.unmoved = draining.fates(draft.future)
+    forced = [slot for slot in restarting if draining.is_restart_forced(draft.future, slot)]
+    # The recursion below takes care of the optional restarts.
+    restarting = forced or restarting
+    restarts.start(draft, restarting, is_optional=not forced)
     draft.add(Action.CHECK, restarting)
     draft.add(Action.ACCEPT, restarting)
     # A slot that was down now takes part in a move out of Redis, and may rule that move out. The

@@ -139,9 +139,18 @@ class Projection:
 
     def loss_in_restart(self, old: Slot, new: Slot) -> int | None:
         """Return how many in-memory sessions end if `old` restarts as `new`."""
+        if new.takes_saved:
+            return old.loss(old.profile) if new.ends_unmovable else 0
         # If the slot's sessions have already failed to move to another JVM during this run, assume
-        # that none of them would survive a restart.
-        return old.loss() if old.key in self.goal.staying else old.loss(new.profile)
+        # that none of them would survive a restart. An evicted slot keeps those that do.
+        has_failed = old.key in self.goal.staying and not self.goal.evicts(old)
+        return old.loss() if has_failed else old.loss(new.profile)
+
+    def loss_in_stop(self, slot: Slot) -> int | None:
+        """Return how many in-memory sessions end if `slot` stops."""
+        # A refused move into Redis has taken some of the sessions.
+        has_moved_some = slot.key in self.goal.staying and self.other(slot).profile.in_redis
+        return None if has_moved_some and slot.loss() and self.goal.evicts(slot) else slot.loss()
 
     def survives_restart(self, slot: Slot) -> bool:
         """Return whether a slot's sessions are expected to work as before after a restart."""

@@ -74,7 +74,9 @@ def _hold(draft: Draft, slots: Sequence[Slot], next_states: Sequence[Slot]) -> N
     ]
     draft.plan.held += [slot for slot in waiting if slot.key not in future.paused]
     for old, new in zip(slots, next_states, strict=True):
-        draft.count_loss(old.place, 0 if new.takes_saved else future.loss_in_restart(old, new))
+        draft.count_loss(old.place, future.loss_in_restart(old, new))
+        if new.ends_unmovable:
+            draft.plan.evicted.append(old)
         if not new.profile.in_redis and not new.loads_exported:
             draft.count_exclusive_redis_loss(old)
     if goal.migrates == "compatible" and draft.plan.slots(Action.ACCEPT) and not is_routed:

@@ -23,6 +23,11 @@ def will_move_to_redis(goal: Goal, slot: Slot) -> bool:
     return is_swap and slot.runs and slot.abilities.can_give and goal.moves_sessions_in_swap
 
 
+def has_obstacle(goal: Goal, slot: Slot) -> bool:
+    """Return whether a session that can't move into Redis keeps the slot's others from moving."""
+    return bool(slot.redis_fitness.obstacle) and not goal.evicts(slot)
+
+
 def assess(draft: Draft, targets: Sequence[Slot]) -> None:
     """Record which slots swap, and whether their sessions rule the swap out."""
     future, goal, plan = draft.future, draft.future.goal, draft.plan
@@ -122,7 +127,7 @@ def serializer_trials(future: Projection, plan: Plan, batch: Sequence[Slot]) -> 
 
 def can_move(future: Projection, slot: Slot) -> bool:
     """Return whether a draining slot's sessions are expected to be movable into Redis."""
-    is_able = slot.abilities.can_give and not slot.redis_fitness.obstacle
+    is_able = slot.abilities.can_give and not has_obstacle(future.goal, slot)
     if not (future.goal.moves_sessions_in_swap and is_able and future.can_send_to_active(slot)):
         return False
     # This server's active JVM writes the sessions to Redis, and every active JVM must find them.
@@ -137,5 +142,7 @@ def move(draft: Draft, slots: Iterable[Slot]) -> list[Slot]:
     ]
     draft.add(Action.MOVE, able)
     for slot in able:
+        if future.goal.evicts(slot):
+            draft.count_loss(slot.place, slot.sessions.unsaveable or 0)
         future.note(replace(slot.with_session_count(0), is_vacant=True))
     return [future.slots[slot.key] for slot in able]

@@ -136,6 +136,7 @@ def _variables(root):
             "process": 0,
             **dict.fromkeys(
                 (
+                    "ends_unmovable",
                     "takes_saved",
                     "loads_exported",
                     "redis_fault",

@@ -99,6 +99,7 @@ class FakeAppServer:
             "locations": "",
             **dict.fromkeys(
                 (
+                    "ends_unmovable",
                     "takes_saved",
                     "loads_exported",
                     "redis_fault",

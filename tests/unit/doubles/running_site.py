@@ -80,7 +80,7 @@ class RunningSite:
             # A damaged session counts as a new one once it is loaded.
             paths = (f"{folder}/{each}" for each in files.names(folder) if each != without)
             saved = (sessions_in(files, path) & self._alive for path in paths)
-            for session in set(unit.jvm.sessions if unit.jvm else ()).union(*saved):
+            for session in set(unit.jvm.held_sessions if unit.jvm else ()).union(*saved):
                 found[session] = (name, unit.name)
         return found
 
@@ -181,7 +181,15 @@ class RunningSite:
         self._look()
         for lb in filter(lambda lb: lb.backends, self.lbs):
             for address in sorted(self._open_to(Browser(lb))):
-                self._log_in(Browser(lb), address, is_saveable)
+                # A known limit: an attribute that can't be serialized appears in a handover.
+                self._log_in(Browser(lb), address, is_saveable or self._jvm_at(address).is_sharing)
+        self._alive = set(self.in_memory())
+
+    def log_in(self, jvm, is_saveable):
+        """Let one visitor begin a session on a JVM, even in a handover."""
+        browser = Browser(self.lbs[0])
+        (address,) = (each for each in self._open_to(browser) if self._jvm_at(each) is jvm)
+        self._log_in(browser, address, is_saveable)
         self._alive = set(self.in_memory())
 
     def log_in_again(self):
@@ -207,10 +215,9 @@ class RunningSite:
             browser.receive(lb.set_cookie_headers(browser, address, "TOKEN_SESSION", "signed"))
             self.signed_in[lb, backend.id] = browser
             return
-        # Another known limit: an attribute that can't be serialized appears in a handover.
         number = next(self.numbers)
         prefix = jvm.prefixes[number * 7 // 3 % len(jvm.prefixes)]
-        session = Session(number, jvm.id, is_saveable or jvm.is_sharing, prefix)
+        session = Session(number, jvm.id, is_saveable, prefix)
         (jvm.begin if jvm.profile == "sticky" else self.in_redis.add)(session)
         browser.receive(lb.set_cookie_headers(browser, address, jvm.cookie, session.cookie_value))
         self.visitors[session] = browser

@@ -11,6 +11,7 @@ SHARED_OBJECT = "stays several sessions share one shop.Queue, and would get copi
 NOT_LOADED = "not all saved sessions are back, because the release cannot load the class shop.Cart"
 UNFIT = "the shop.Cart in the attribute cart would be altered by storing it in Redis"
 REDIS_FAILURE, CLASS_OBSTACLE = "code REDIS_FAILURE\n", "code CLASS_OBSTACLE\n"
+SESSION_OBSTACLE = "code SESSION_OBSTACLE\n"
 UNLOADABLE = "java.lang.IllegalStateException: This release cannot load the saved sessions"
 
 
@@ -148,6 +149,10 @@ class Jvm:
     def is_sharing(self):
         return bool(self._shared)
 
+    @property
+    def held_sessions(self):
+        return self.sessions - self._forwarded(self.sessions) if self._shared else self.sessions
+
     def begin(self, session):
         self._set(self.sessions | {session})
 
@@ -174,10 +179,11 @@ class Jvm:
         stored = sessions_in(self._files, path)
         if phase == "copy":
             self._files.write(path, json.dumps(list(stored | self.sessions)))
-            answer = UNSERIALIZABLE if self._unsaveable() and receiver != self.id else ""
+            if self._unsaveable() and receiver != self.id:
+                answer = UNSERIALIZABLE + SESSION_OBSTACLE
         elif phase == "rehearse":
             if receiver == self.id and stored - self.sessions and not self.app.loads_sessions:
-                answer = "stays the release cannot load the class shop.Cart\n"
+                answer = "stays the release cannot load the class shop.Cart\n" + SESSION_OBSTACLE
         elif self._files.exists(folder):
             self._set(stored)
             self._shared = path if phase in ("share", "leave") else None
@@ -185,11 +191,17 @@ class Jvm:
                 answer = f"staying {self.busy_sessions}\n"
             if phase == "take":
                 self._files.remove(folder)
-                answer = f"kept {len(stored)}\nlost 0\n"
+                self._set(stored - self._forwarded(stored))
+                answer = f"kept {len(self.sessions)}\nlost {len(stored - self.sessions)}\n"
         if order != self._answered or phase == "leave":
             self._answered = order
             answers = f"{self._variables['SLOT_REPORT']}.handover"
             self._files.write(answers, f"{phase} {name}\n{answer}")
+
+    def _forwarded(self, sessions):
+        """Return the sessions that it serves in a handover only by forwarding their requests."""
+        foreign = (each for each in sessions if each.slot_id != self.id)
+        return {each for each in foreign if not (each.is_saveable and self.app.loads_sessions)}
 
     @property
     def _takes_sessions(self):
@@ -217,10 +229,12 @@ class Jvm:
         listed = self._listed_sessions()
         if listed and not (exporter and exporter._takes_sessions):
             return set(), "the slot that uses Redis does not answer"
-        loadable = (each for each in listed if each.is_saveable and self.app.loads_sessions)
+        loadable = {each for each in listed if each.is_saveable and self.app.loads_sessions}
         taken = self._redis.release(loadable)
         self._set(self.sessions | taken)
-        return taken, "" if taken == listed else "Redis has failed, or a class has changed"
+        if taken != loadable:
+            return taken, "Redis has failed"
+        return taken, "" if taken == listed else "a class has changed"
 
     def _export(self):
         listed, folder = self._listed_sessions(), dirname(self._variables["SLOT_SAVED"])
@@ -284,8 +298,10 @@ class Jvm:
         if phase in (None, "save") or (attempt == self._attempt and phase not in ("move", "take")):
             return
         self._attempt, moved, reason = attempt, set(), ""
-        if phase == "load":
+        if phase in ("load", "salvage"):
             saved = sessions_in(self._files, self._variables["SLOT_SAVED"])
+            if phase == "salvage" and not self.app.suits_redis:
+                saved = {each for each in saved if not each.slot_id}
             moved, reason = self._load(saved)
         elif phase == "test":
             reason = "" if self.app.suits_redis else UNFIT
@@ -301,7 +317,9 @@ class Jvm:
             moved = self._redis.save(each for each in self.sessions if each.is_saveable)
             self._expired += len(moved)
             self._set(self.sessions - moved)
-            reason = "Redis is full" if self.sessions else ""
+            if self.sessions:
+                is_full = any(each.is_saveable for each in self.sessions)
+                reason = "Redis is full" if is_full else "the class shop.Cart cannot be serialized"
         if reason == UNFIT:
             unfit = f"{receiver._variables['SLOT_RUNTIME']}/unfit"
             self._files.write(unfit, f"{attempt}\nunfit {UNFIT}\n")
@@ -363,7 +381,7 @@ class Jvm:
             self._files.write(f"{self._folder}/SESSIONS.ser", json.dumps(sorted(saved)))
 
     def _unsaveable(self):
-        return [each for each in self.sessions if not each.is_saveable]
+        return [each for each in self.held_sessions if not each.is_saveable]
 
     def _report(self):
         app, live, unsaveable = (

@@ -73,7 +73,8 @@ def test_only_real_saved_sessions_can_fail_a_swap_in_place(real):
     # The file has a test visitor's session, and the release can't take any.
     server.files.write(f"{slot.sessions_folder}/saved.ser", "")
     server.files.remove(slot.runtime("/app"))
-    assert into_redis.load(server.machine, slot).reason == (into_redis.CANNOT_TAKE if real else "")
+    moved = into_redis.load(server.machine, slot, ends_unmovable=False)
+    assert moved.reason == (into_redis.CANNOT_TAKE if real else "")
 
 
 @pytest.mark.parametrize(

@@ -7,13 +7,14 @@ from unittest.mock import Mock
 
 from roles.agent.limits import LATEST_RESTART
 from roles.agent.queries.observe_redis import RedisReading
+from roles.agent.slots.reasons import Code
 from roles.agent.slots.session_store import SessionStore
 from roles.agent.steps.slot import Actions
 from roles.engine.member import Member
 from roles.lb.upstream import render_upstream
 from roles.profile import Profile
-from session_cluster.rollout.current_plan import may_decline
-from session_cluster.rollout.goals import mixes_profiles, recovery_goal
+from session_cluster.rollout.current_plan import goal_after_refusal, may_decline
+from session_cluster.rollout.goals import mixes_profiles, recovery_goal, withdrawn_by_rollback
 from session_cluster.rollout.observing import seconds_of_copies, slot_of
 from session_cluster.rollout.out_of_redis import id_lines
 from session_cluster.rollout.plan.actions import Trait
@@ -22,6 +23,7 @@ from session_cluster.rollout.plan.losses import loss_refusal
 from session_cluster.rollout.plan.model import (
     AFTER_LINGER,
     Goal,
+    Problem,
     Server,
     SessionList,
     Site,
@@ -68,6 +70,12 @@ def _active(slots):
     return {s.server: (s.revision, s.profile) for s in slots if s.state == "active"}
 
 
+def _risks_sessions(plan):
+    reloads = any(slot.profile.saves_sessions for slot in plan.held)
+    exports = any(slot.loads_exported for slot in plan.slots("start"))
+    return bool(plan.losses or plan.evicted) or plan.gives_up_redis or reloads or exports
+
+
 def _can_swap(slot):
     return slot.abilities.can_give or slot.abilities.can_take
 
@@ -93,8 +101,6 @@ class Model(RunningSite):
         self.in_watch = None
         # Sessions couldn't move into Redis, or out of it, in this run.
         self.has_refused = False
-        # The slots that have refused to give their sessions away in this run.
-        self._staying = set()
         self._checked = set()
         # The server whose next reply is lost, and whether this run has met such a fault.
         self._loses_reply, self._has_fault = "", False
@@ -226,9 +232,9 @@ class Model(RunningSite):
         share = (each for each in self.in_redis if owner_of(each.id, owners) == slot.server)
         return {each for each in share if not each.is_saveable}
 
-    def _give_away(self, step):
-        """Return the slots that keep their sessions."""
-        staying = set()
+    def _give_away(self, step, goal):
+        """Return the refusals of the slots that keep their sessions."""
+        refusals = []
         if step.action == "try_login":
             return self._try_login(step)
         if step.action == "move" and self._observe_redis().losses:
@@ -236,30 +242,33 @@ class Model(RunningSite):
             self.has_refused = True
             for slot in step.slots:
                 self._act("pause_move", slot)
-            self._staying |= keys_of(step.slots)
-            return keys_of(step.slots)
+            return [Problem(slot.server, "", code=Code.REDIS_FAILURE) for slot in step.slots]
         for slot in step.slots:
             for action in ("offer", "share") if step.action == "hand_over" else (step.action,):
-                changed_or_failed = self._act(action, slot, owners=step.owners)
+                self._act(action, slot, owners=step.owners)
+                failure = self.hosts[slot.server].reply.failure
                 self._changed()
-                if not changed_or_failed:
-                    staying.add(str(slot))
+                if failure and slot.ends_unmovable and failure.code is Code.SESSION_OBSTACLE:
+                    # The run announces an unknown loss, unless the plan has a number.
+                    if str(slot.place) not in self.doomed:
+                        self._allow({slot.place: None}, goal)
+                elif failure:
+                    refusals.append(Problem(slot.server, failure.reason, code=failure.code))
                     break
-        self.has_refused |= bool(staying) and step.action != "hand_over"
-        self._staying |= staying
-        return staying
+        self.has_refused |= bool(refusals) and step.action != "hand_over"
+        return refusals
 
     def _try_login(self, step):
-        staying = set()
+        refusals = []
         for slot in step.slots:
             if self.test_login == "fails":
                 self._has_failed_login = True
                 self._act("withdraw", slot)
             if not (self.test_login == "works" and self._act("require_no_sessions", slot)):
-                staying.add(slot.key)
+                refusals.append(Problem(slot.server, "", ends_logins=self.test_login == "fails"))
             self._changed()
-        self.has_refused |= bool(staying)
-        return staying
+        self.has_refused |= bool(refusals)
+        return refusals
 
     def _carry_out(self, goal, fails_on=(), is_recovery=False):
         try:
@@ -294,6 +303,15 @@ class Model(RunningSite):
             answering = replace(site, servers=tuple(servers))
             assert plan_rollout(answering, goal).gives_up_redis, "a silent JVM counts as absent"
 
+    def _check_withdrawn(self, goal):
+        """After a rollback, no JVM runs a withdrawn release, unless a move waits for Redis."""
+        if not goal.withdrawn:
+            return
+        for slot in self.slots():
+            # A server that a recovery doesn't roll back keeps its revision.
+            is_rolled_back = slot.server in goal.revisions and slot.key not in goal.awaiting_redis
+            assert not (is_rolled_back and slot.revision in goal.withdrawn), f"{slot} is withdrawn"
+
     def _take_steps(self, goal, fails_on, is_recovery):
         def timed(each):
             return replace(each, until=linger_ends) if each.until == AFTER_LINGER else each
@@ -324,11 +342,9 @@ class Model(RunningSite):
             self.is_stranding_announced |= bool(step.owners and step.strands_sessions)
             if step.action.has(Trait.REFUSABLE):
                 with self._progress.counting_imports(step.slots):
-                    staying = self._give_away(step)
-                if staying:
-                    goal = goal.after_refusal(step.action, staying)
-                    if step.action == "try_login" and self.test_login == "fails":
-                        goal = replace(goal, staying=goal.staying | staying)
+                    refusals = self._give_away(step, goal)
+                if refusals:
+                    goal = goal_after_refusal(goal, step, refusals)
                     before, plan = plan, plan_rollout(site, goal)
                     goal = self._with_permission(site, goal, plan)
                     if loss_refusal(site, goal, plan):
@@ -336,7 +352,7 @@ class Model(RunningSite):
                         return False
                     self._check_waits(site, goal, plan)
                     assert plan.steps[: done - 1] == before.steps[: done - 1]
-                    done -= len(staying) == len(step.slots) or step.action == "assign"
+                    done -= len(refusals) == len(step.slots) or step.action == "assign"
                     more = {at: n for at, n in plan.losses.items() if at not in before.losses}
                     self._allow(more, goal)
                     is_exact = False
@@ -360,7 +376,7 @@ class Model(RunningSite):
                 must_keep_sessions = may_decline(step, slot, site, plan, goal)
                 if step.action == "accept":
                     must_keep_sessions = not is_recovery
-                    if is_recovery and slot.takes_saved:
+                    if (is_recovery or slot.ends_unmovable) and slot.takes_saved:
                         self._give_up_unless_redis_suits(slot)
                 # The plan of a rollback says that sessions which can't move will end.
                 is_export = slot.loads_exported and step.action == "start"
@@ -385,7 +401,8 @@ class Model(RunningSite):
                 if not works or (step.action == failing and slot.server in fails_on):
                     return False
         self._progress.plan_completed(plan)
-        self._is_loss_planned = plan.risks_sessions
+        self._check_withdrawn(goal)
+        self._is_loss_planned = _risks_sessions(plan)
         assert not self.spare or not is_exact, "the plan has counted too many"
         # A dead run may have announced that loss.
         if "in Redis" in self.doomed and all(slot.profile != "clustered" for slot in self.slots()):
@@ -395,7 +412,7 @@ class Model(RunningSite):
         return True
 
     def _run(self, goal, fails_on):
-        slots, self.has_refused, self._staying = self.slots(), False, set()
+        slots, self.has_refused = self.slots(), False
         is_disturbed = self._has_fault or fails_on or not goal.revisions
         unable = {s.id for s in slots if (s.runs and not _can_swap(s)) or s.redis_fitness.obstacle}
         # Prefixes from a killed run may get their routes only in the run after the next.
@@ -560,14 +577,12 @@ class Model(RunningSite):
         return revision[0]
 
     def rollback(self):
-        if len(self.history) > 1 and self.run(self.history[-2], draining="move"):
+        if len(self.history) < 2:
+            return
+        restored, all_facts = self.history[-2], [self.hosts[n].facts() for n in self.inventory]
+        withdrawn = frozenset().union(*(withdrawn_by_rollback(e, restored[0]) for e in all_facts))
+        if self.run(restored, draining="move", withdrawn=withdrawn):
             self.history.pop()
-            left = [s for s in self.slots() if s.revision not in ("", self.history[-1][0])]
-            for slot in left:
-                assert slot.state == "draining"
-                # A JVM that has crashed during the run no longer reports its reason.
-                has_reason = slot.sessions.reason_to_stay or slot.server in self.recovering
-                assert has_reason or self.has_refused or slot.key in self._staying
 
     def patch(self, name):
         def reboot_and_resume(goal):

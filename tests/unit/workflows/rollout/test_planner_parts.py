@@ -41,5 +41,6 @@ def test_server_that_fails_the_journey_gets_no_new_visitors_unless_all_fail(fail
 @pytest.mark.parametrize("is_forced", [False, True])
 def test_only_force_restarts_a_draining_slot_with_unsaveable_sessions(is_forced):
     old = replace(UP, name="green", state="draining", revision="old", sessions=Sessions(3, 1))
-    restarting, stopping, unmoved = fates(state_of((UP, old), draining="move"), is_forced)
+    future = state_of((UP, old), draining="force" if is_forced else "move")
+    restarting, stopping, unmoved = fates(future)
     assert (len(restarting), stopping, len(unmoved)) == (is_forced, [], not is_forced)
