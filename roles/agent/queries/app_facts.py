@@ -369,7 +369,9 @@ def _revision_facts(files: Files, layout: Layout) -> RevisionFacts:
         locations=tuple(files.text(f"{layout.healthy}/locations").splitlines()),
         revisions=tuple(_revision(files, folders[name], each) for name, each in stored.items()),
         with_migrations=tuple(
-            name for name in stored if files.exists(f"{folders[name]}/migrations")
+            name
+            for name in stored
+            if any(files.exists(f"{folders[name]}/{each}") for each in ("migrations", "verdicts"))
         ),
         cookie_of=_known(folders, lambda folder: files.line(f"{folder}/cookie")),
         missing_java=_known(folders, lambda each: missing_java(files, files.text(f"{each}/unit"))),

@@ -27,6 +27,8 @@ class NewRevision(NamedTuple):
     # The files from the setting `app_files`. Each file is one line: "NAME BASE64_CONTENT".
     file_lines: str = ""
     journey: str = ""
+    # Whether earlier releases survive each migration that this deploy runs.
+    verdicts: str = ""
 
 
 class CurrentRedisAccess(NamedTuple):
@@ -54,6 +56,8 @@ def write_new_revision(files: Files, folder: str, new: NewRevision) -> None:
     files.write(f"{folder}/unit", new.unit_text)
     files.write(f"{folder}/release", f"{new.release}\n")
     files.write(f"{folder}/journey", new.journey)
+    if new.verdicts:
+        files.write(f"{folder}/verdicts", new.verdicts)
     write_migrations(files, folder, new)
 
 

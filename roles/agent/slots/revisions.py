@@ -4,7 +4,7 @@ A revision is a release plus its settings. The app's state folder contains:
 
 revisions/NAME/  one revision, as the files environment, properties, unit, release and fingerprint.
                  Optional files hold the journey (scripted test requests), the database migrations,
-                 the locations of the migration scripts, and the session cookie's name.
+                 the verdicts on them, their locations, and the session cookie's name.
 healthy          a link to the last revision that passed the health checks
 history          the revisions' names in the order of their deploys
 rolled-back      the revisions that were rolled back
@@ -91,6 +91,7 @@ def keep_as_healthy(files: Files, slot: HostSlot, how: str) -> None:
     files.copy_folder(slot.files, new)
     files.remove(f"{new}/record", old)
     write_fingerprint(files, new)
+    _inherit_verdicts(files, new, [kept, layout.healthy] if how == "deploy" else [kept])
     if files.exists(kept):
         files.move(kept, old)
     files.move(new, kept)
@@ -101,6 +102,13 @@ def keep_as_healthy(files: Files, slot: HostSlot, how: str) -> None:
     elif was != revision:
         _record_change(files, layout, was, revision, is_rollback=how == "rollback")
     files.link(layout.healthy, f"revisions/{revision}")
+
+
+def _inherit_verdicts(files: Files, folder: str, sources: Iterable[str]) -> None:
+    """A migration is judged only by the deploy that runs it, but stays in the database for good."""
+    texts = (files.text(f"{each}/verdicts") for each in (*sources, folder))
+    if lines := dict.fromkeys(line for text in texts for line in text.splitlines(keepends=True)):
+        files.write(f"{folder}/verdicts", "".join(lines))
 
 
 def _record_change(files: Files, layout: Layout, was: str, now: str, is_rollback: bool) -> None:

@@ -21,6 +21,7 @@ from session_cluster.commands.deploy.failed_rollout import explain_and_recover
 from session_cluster.commands.deploy.hosts import preflight_refusal
 from session_cluster.commands.deploy.printed_plan import print_changed_plan, print_plan
 from session_cluster.features.adoption import state as adoption
+from session_cluster.features.migrations.rolling_back import require_telling_journey
 from session_cluster.rollout.goals import goal_of
 from session_cluster.rollout.outside_losses import losses_by_replacement
 from session_cluster.rollout.plan.model import StepError
@@ -123,6 +124,7 @@ def shared_rollout_of(run: Run) -> SharedRollout:
 def new_rollout(run: Run) -> Rollout:
     """Plan the rollout that the run's command asks for."""
     goal = goal_of(run)
+    require_telling_journey(run)
     if run.command.installs_jar and adoption.is_pending(run):
         # Import late, because this loads an HTTP client and the adoption's part of the agent.
         from session_cluster.features.adoption.rollout import AdoptingRollout

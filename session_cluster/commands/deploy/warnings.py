@@ -16,6 +16,7 @@ from session_cluster.commands.deploy.secret_harms import returning_secrets, secr
 from session_cluster.commands.deploy.separate_folders import separate_folder_warnings
 from session_cluster.features.adoption.steps import nginx_warnings
 from session_cluster.features.certificates.steps import chain_warnings
+from session_cluster.features.migrations.rolling_back import migration_harms
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import bypass_errors
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
@@ -175,7 +176,7 @@ def announced_old_revision(run: Run) -> Iterator[str]:
     """
     if not any(map(run.needs_update, run.cluster.app)):
         return
-    harms = [*schema_harms(run), *secret_harms(run)]
+    harms = [*schema_harms(run), *migration_harms(run), *secret_harms(run)]
     if error := harms_error(harms, run.settings.accepted_differences):
         raise RefusedError(error)
     for server in run.cluster.app:

@@ -3,7 +3,7 @@
 The result decides whether the old release may keep running while the new one migrates the database.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 from posixpath import dirname
@@ -14,7 +14,7 @@ from pyinfra.api.state import StateStage
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.hibernate import schema_mode
-from roles.app.revisions import has_stored_revision
+from roles.app.revisions import has_stored_revision, revisions_after
 from roles.app.schema_drops import schema_drops
 from roles.engine.member import Member
 from roles.engine.steps.once import Once
@@ -32,6 +32,7 @@ from session_cluster.features.migrations.stored import (
     StoredMigrations,
     read_list,
 )
+from session_cluster.features.migrations.verdicts import ANY_RELEASE, Verdict
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.run.running_drops import drops_at_stop
 
@@ -55,6 +56,8 @@ class Changes:
 
     `drops_schema` is true if the new release drops the tables at its start, or the old one at its
     stop. The old release must then stop first, or it would take the new release's tables with it.
+
+    `crossed` names the changes in the database that may break a rollback's release.
     """
 
     new: Sequence[Judgement] = ()
@@ -64,6 +67,7 @@ class Changes:
     method: Method = ""
     doubts: Sequence[str] = ()
     drops_schema: bool = False
+    crossed: Sequence[str] = ()
 
     @property
     def judged_method(self) -> Method:
@@ -183,18 +187,59 @@ def _of_first_deploy(run: Run) -> Changes:
     return Changes(doubts=tuple(dict.fromkeys(each.doubt for each in placeholders if each.doubt)))
 
 
-def _of_rollback(run: Run, replaced: dict[str, Member]) -> Changes:
-    running = [read_list(run, server, name) for name, server in replaced.items()]
-    applied = {each.key: each for old in running for each in old.migrations}
-    if not applied:
-        return Changes()
-    revision = run.decision.revision
-    source = next(
-        each for each in run.cluster.app if has_stored_revision(run.facts(each), revision)
+def verdicts_on(
+    changes: Changes, setting: Setting, release: str, running: Sequence[str]
+) -> Iterator[Verdict]:
+    """Yield the verdicts of a deploy that replaces the releases in `running` with `release`."""
+    for each in changes.new:
+        if each.risk == "compatible" and setting != "breaking":
+            survivors = [ANY_RELEASE]
+        else:
+            # The operator vouches for the running releases, but not for those before them.
+            survivors = list(running) if setting == "compatible" else []
+        yield Verdict(each.migration.key, each.migration.checksum, each.migration.name, survivors)
+    if setting == changes.method == "breaking" and not changes.new:
+        name = f"those of {release}, which was deployed with migrations=breaking"
+        yield Verdict(f"release:{release}", "", name, [release])
+
+
+def compare_for_rollback(
+    release: str, target: StoredMigrations, later: Sequence[StoredMigrations]
+) -> Changes:
+    """Return what the `later` revisions have left in the database of the restored `release`."""
+    known = target.checksums
+    applied = {each.key: each for old in later for each in old.migrations}
+    left = [each for key, each in applied.items() if key not in known and not each.is_callback]
+    verdicts = [each for old in later for each in old.verdicts]
+    judged = {each.key for each in verdicts}
+    breaking = (
+        each.name
+        for each in verdicts
+        if each not in target.verdicts and known.get(each.key) != each.checksum
+        if each.may_break(release)
     )
-    known = read_list(run, source, revision, list(applied.values())).checksums
-    missing = (each for key, each in applied.items() if key not in known)
-    return Changes(left=[each for each in missing if not each.is_callback])
+    # An earlier kit stored no verdicts, and no plan has judged a migration in a new location.
+    unjudged = (each.name for each in left if judged.isdisjoint(each.keys))
+    return Changes(left=left, crossed=sorted({*breaking, *unjudged}))
+
+
+def _of_rollback(run: Run, replaced: dict[str, Member]) -> Changes:
+    all_facts = {server.name: run.facts(server) for server in run.cluster.app}
+    # A server that has joined later lacks the verdicts of earlier deploys.
+    servers = sorted(run.cluster.app, key=lambda server: -len(run.facts(server).history))
+
+    def read(revision: str, likely: Sequence[Migration] = ()) -> StoredMigrations:
+        holders = (each for each in servers if has_stored_revision(run.facts(each), revision))
+        return read_list(run, next(holders, servers[0]), revision, likely)
+
+    # The database also keeps the migrations of the revisions that were rolled back before.
+    target = run.decision.revision
+    later = list(map(read, dict.fromkeys([*revisions_after(all_facts, target), *replaced])))
+    if not any(each.migrations or each.verdicts for each in later):
+        return Changes()
+    stored = read(target, [each for old in later for each in old.migrations])
+    changes = compare_for_rollback(run.decision.release, stored, later)
+    return replace(changes, crossed=()) if run.settings.migrations == "compatible" else changes
 
 
 def _find_changes(run: Run) -> Changes:
@@ -203,7 +248,13 @@ def _find_changes(run: Run) -> Changes:
         return Changes()
     if not (replaced := _replaced(run)):
         return _of_first_deploy(run)
-    return _of_deploy(run, artifact, replaced) if artifact else _of_rollback(run, replaced)
+    if not artifact:
+        return _of_rollback(run, replaced)
+    changes = _of_deploy(run, artifact, replaced)
+    running = [run.facts(server).release or "" for server in replaced.values()]
+    setting, release = run.settings.migrations, run.decision.release
+    run.migrations.verdicts = list(verdicts_on(changes, setting, release, running))
+    return changes
 
 
 @cache

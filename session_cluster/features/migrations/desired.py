@@ -7,6 +7,7 @@ from functools import cache, cached_property
 from roles.app.configuration import Configuration
 from session_cluster.features.migrations.analysis.migration import Migration
 from session_cluster.features.migrations.analysis.reading import Locations, read_migrations
+from session_cluster.features.migrations.verdicts import Verdict, render_verdicts
 from session_cluster.shared.run.decision import Decision
 from session_cluster.shared.run.hosts import ClusterHosts
 
@@ -33,6 +34,8 @@ class DesiredMigrations:
         self._hosts, self._decision = hosts, decision
         self.read = cache(self._read)
         self.reported: dict[str, Locations] = {}
+        # The comparison with the running revisions supplies these.
+        self.verdicts: Sequence[Verdict] = ()
 
     @cached_property
     def running(self) -> Locations:
@@ -64,4 +67,5 @@ class DesiredMigrations:
         return {
             "migrations": render_list(self.read(locations)),
             "locations": "".join(f"{each}\n" for each in locations),
+            "verdicts": render_verdicts(self.verdicts),
         }

@@ -12,6 +12,7 @@ from roles.engine.declared_script import Script
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from session_cluster.features.migrations.analysis.migration import Migration
+from session_cluster.features.migrations.verdicts import Verdict, parse_verdicts
 from session_cluster.shared.run.run import Run
 
 LIST_SECONDS = 60
@@ -30,6 +31,7 @@ class StoredMigrations:
 
     migrations: Sequence[Migration]
     is_estimate: bool = False
+    verdicts: Sequence[Verdict] = ()
 
     @property
     def checksums(self) -> dict[str, str]:
@@ -65,5 +67,6 @@ def read_list(
     if has_list:
         listed = [Migration(*json.loads(line)) for line in found["listed"]]
         has_callbacks = any(each.is_callback for each in listed)
-        return StoredMigrations(listed if has_callbacks else listed + contained)
+        migrations = listed if has_callbacks else listed + contained
+        return StoredMigrations(migrations, verdicts=parse_verdicts(found["verdict"]))
     return StoredMigrations(contained, is_estimate=bool(contained))

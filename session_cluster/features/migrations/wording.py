@@ -20,6 +20,10 @@ METHODS = {
         "Holds all requests, and stops the running release everywhere before the new one migrates."
     ),
 }
+WAYS_FORWARD = (
+    "Deploy a fix on top of the current release, or restore the database from your "
+    "backup before the rollback."
+)
 
 
 def _new(judgements: Sequence[Judgement]) -> Iterator[str]:
@@ -66,6 +70,6 @@ def unplanned_warnings(run: Run, server: Member) -> Iterator[str]:
 def recovery_advice(run: Run) -> Iterator[str]:
     if left := changes_of(run).left:
         yield (
-            f"That release may fail because of {names(left)}, which the database keeps. Deploy a "
-            "fix on top of the current release instead."
+            f"That release may fail because of {names(left)}, which the database keeps. "
+            f"{WAYS_FORWARD}"
         )

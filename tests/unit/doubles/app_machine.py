@@ -32,7 +32,7 @@ CHANGES = ("write", "link", "hard_link", "move", "copy_folder", "remove")
 UNUSED = (
     "properties migrations locations file_lines redis_password redis_place migration_lines "
     "follower_unit follower_unit_file actuator sessions_metric shared_paths must_keep_sessions "
-    "desired_release journey"
+    "desired_release journey verdicts"
 )
 
 

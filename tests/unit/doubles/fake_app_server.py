@@ -110,6 +110,7 @@ class FakeAppServer:
                 "",
             ),
             "journey": "",
+            "verdicts": "",
             "name": "blue",
             "desired_state": "active",
             "profile": "clustered",

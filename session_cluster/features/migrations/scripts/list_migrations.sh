@@ -5,6 +5,9 @@
 if [ -e "$state/revisions/$revision/migrations" ]; then
     sed 's/^/listed /' "$state/revisions/$revision/migrations"
 fi
+if [ -e "$state/revisions/$revision/verdicts" ]; then
+    sed 's/^/verdict /' "$state/revisions/$revision/verdicts"
+fi
 # The stored list may be missing or incomplete if a previous kit version deployed the revision. As a fallback, search
 # the release's JARs for the migration files that the caller names in `files`. Print "contains NAME" for each match.
 if [ -n "$files" ]; then

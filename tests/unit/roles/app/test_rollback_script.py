@@ -19,6 +19,19 @@ def test_rollback_by_several_releases_records_all_of_them(server: FakeAppServer)
     assert server.lines("rolled-back") == ["r2", "r3"]
 
 
+def test_deploy_inherits_the_verdicts_on_earlier_migrations(server: FakeAppServer) -> None:
+    server.update("r2", revision="r2.a", verdicts="first\n")
+    server.install("r3")
+    server.update("r3", revision="r3.a", verdicts="second\n")
+    server.update("r3", revision="r3.a")
+    assert not server.update("r2", how="rollback", revision="r2.a").failure
+    stored = {
+        name: next(server.folder.rglob(f"revisions/{name}/verdicts")).read_text()
+        for name in ("r2.a", "r3.a")
+    }
+    assert stored == {"r2.a": "first\n", "r3.a": "first\nsecond\n"}
+
+
 def test_failed_rollback_leaves_no_trace(server: FakeAppServer) -> None:
     server.install("r1", "crashes")
     assert server.roll_back("r1").failure

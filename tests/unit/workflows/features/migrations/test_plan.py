@@ -134,13 +134,14 @@ def test_callback_that_no_list_has_is_new_unless_the_release_contains_it(
 def test_release_with_a_list_is_searched_for_callbacks(tmp_path):
     (tmp_path / "revisions/0ld.abc").mkdir(parents=True)
     (tmp_path / "revisions/0ld.abc/migrations").write_text("[]\n")
+    (tmp_path / "revisions/0ld.abc/verdicts").write_text("[1]\n")
     (tmp_path / "0ld").mkdir()
     write_app(tmp_path / "0ld/app.jar", **{"db/afterMigrate.sql": ""})
     variables = dict.fromkeys(("state", "releases"), str(tmp_path))
     variables |= {"revision": "0ld.abc", "files": "db/afterMigrate.sql"}
     text = text_of_script("list_migrations", variables)
     printed = subprocess.run(["sh"], input=text, capture_output=True, text=True, check=True)
-    assert printed.stdout == "listed []\ncontains db/afterMigrate.sql\n"
+    assert printed.stdout == "listed []\nverdict [1]\ncontains db/afterMigrate.sql\n"
 
 
 def test_requests_wait_longer_only_while_a_breaking_migration_holds_them(run_with, hosts):
