@@ -4,7 +4,7 @@ pyinfra -y INVENTORY drain.py
 pyinfra -y INVENTORY drain.py --data allow_session_loss=true   # end the sessions that can't move
 """
 
-from session_cluster.commands.deploy import hosts, rollout, session_check
+from session_cluster.commands.deploy import hosts, rollout, session_check, site_check
 from session_cluster.features.adoption import steps as adoption
 from session_cluster.features.firewall import steps as firewall
 from session_cluster.rollout import load_balancers, slots
@@ -24,4 +24,5 @@ rollout.apply(run, member)
 adoption.end_old_app(run, member)
 firewall.block_former_redis_clients(run, member)
 session_check.finish(run, member)
+site_check.finish(run, member)
 run.lock.release(member)
