@@ -26,7 +26,7 @@ def _deploy(kit: Kit, profile: Profile, *data: str) -> commands.Outcome:
 
 def _seconds_of_errors(kit: Kit, profile: Profile) -> float:
     """Deploy the bad release; return the time from the first failed request to the last."""
-    # The watch ignores the errors of a single address.
+    # The watch takes the errors of one or two addresses for a bot's.
     sources = visitor_addresses(engine().networks.get(kit.topology.name))
     with counting(Lab(kit.topology).address("lb1"), VISITORS, 1, sources) as visitors:
         outcome = _deploy(kit, profile, BUG)
