@@ -86,17 +86,17 @@ class HabitSites:
     def roll_back(self):
         return self.rig.deploy_well(*SETTINGS, script="rollback.py").output
 
-    @contextmanager
-    def rolling_back(self):
-        """Yield the future of a rollback, and leave when it has ended."""
-        with ThreadPoolExecutor(1) as thread:
-            yield thread.submit(self.roll_back)
+    def rolling_back(self, name, until_moved):
+        return self._running(self.roll_back, name, until_moved)
+
+    def releasing(self, name, *data, until_moved):
+        return self._running(lambda: self.release(name, *data), name, until_moved)
 
     @contextmanager
-    def releasing(self, name, *data, until_moved):
+    def _running(self, command, name, until_moved):
         """Enter when the run has moved a visitor, and leave when it has ended; yield its future."""
         with ThreadPoolExecutor(1) as thread:
-            run = thread.submit(self.release, name, *data)
+            run = thread.submit(command)
             wait_until(lambda: run.done() or until_moved.deployed.edition == name, OPEN_SECONDS)
             yield run
 

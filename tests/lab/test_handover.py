@@ -96,7 +96,8 @@ class TestSameSessions:
     def test_rollback_moves_visitors_once_their_requests_have_ended(self, site, regulars, busy):
         requests = site.open_requests("cake", busy)
         requests.wait_until_stream_seems_endless()
-        with closing(regulars[1].deployed.open_stream("idle")) as idle, site.rolling_back() as run:
+        idle = regulars[1].deployed.open_stream("idle")
+        with closing(idle), site.rolling_back("a", until_moved=regulars[0]) as run:
             # This raises an error unless the old JVM has ended the stream properly.
             idle.read()
             requests.use_other_tabs()
