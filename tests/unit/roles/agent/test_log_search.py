@@ -19,7 +19,7 @@ from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
 from roles.agent.queries.search_log import ALL, Log, Search, main
 from roles.agent.slots.slot import read_slot
-from session_cluster.shared.cluster.paths import Paths
+from roles.app.paths import AppPaths
 from tests.unit.doubles.access_logs import line
 
 START = 1_800_000_000
@@ -40,7 +40,7 @@ class Host:
         self.machine.commands.lines = lambda *_: ()
         self.machine.processes.open_files = lambda _: self.opened
         self.opened = []
-        self.layout = Paths("shop").layout._replace(
+        self.layout = AppPaths("shop").layout._replace(
             app_logs=f"{folder}/own",
             app_state=f"{folder}/state",
             unit_file=f"{folder}/shop.service",

@@ -17,9 +17,9 @@ def test_slots_of_different_users_share_no_sessions():
     server.release("green", "new")
     giver = run_as(server, "blue", "ubuntu")
     run_as(server, "green", "root")
-    assert offer(server.machine, giver) == "the two slots run as different users"
+    assert "different users" in offer(server.machine, giver, ends_unmovable=False).reason
     run_as(server, "green", "ubuntu")
-    assert offer(server.machine, giver) == ""
+    assert offer(server.machine, giver, ends_unmovable=False) is None
 
 
 def test_log_file_is_noticed_wherever_the_app_has_it(monkeypatch):

@@ -180,6 +180,7 @@ def test_variable_has_the_same_effect_in_the_env_file_as_in_app_environment(site
         text = render_environment(
             found.settings, found.app[0], Peers([]), app_secrets(found.settings)
         )
-        return sorted(text.splitlines())
+        # Only the variables of the file are noted as secrets.
+        return sorted(line for line in text.splitlines() if not line.startswith("# Secret"))
 
     assert lines(env=render_env_file(variables)) == lines(app_environment=variables)
