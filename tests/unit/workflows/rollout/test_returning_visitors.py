@@ -563,11 +563,12 @@ def test_one_session_must_work_on_all_servers_before_the_cutover(rollout, old, p
     assert "a session from app1 fails on app2" in problem.reason and "cutover" not in rollout.done
 
 
-@pytest.mark.parametrize("moved", [0, 3])
-def test_swap_is_watched_again_before_the_stop_if_sessions_have_moved(rollout, moved):
+@pytest.mark.parametrize(("moved", "is_owed"), [(0, False), (3, False), (0, True)])
+def test_swap_is_watched_again_if_sessions_have_moved_or_a_watch_is_owed(rollout, moved, is_owed):
     rollout.plan("sticky", "clustered").rollout.progress.record.moved_sessions["app1"] = moved
+    rollout.checks.owes_watch = is_owed
     assert rollout.go() == []
-    assert rollout.done[-2:] == ["watch_moved" if moved else "route", "stop"]
+    assert rollout.done[-2:] == ["watch_moved" if moved or is_owed else "route", "stop"]
 
 
 @pytest.mark.parametrize("is_lost", [False, True])

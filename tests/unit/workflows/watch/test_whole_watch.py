@@ -8,6 +8,9 @@ import pytest
 from roles.agent.machine.network import ProbeResponse
 from roles.agent.queries.look_at_slot import SlotSnapshot
 from roles.engine.replies import NoReply
+from roles.profile import Profile
+from session_cluster.rollout import checks
+from session_cluster.rollout.plan.model import Slot
 from session_cluster.rollout.watch import watching
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.facts import HostFacts, PastRun
@@ -187,6 +190,31 @@ def test_watch_of_a_swap_ends_early_without_requests(site, has_requests, ends_ea
     site.later = answered(200, NEW.address, at=time() + 60) * has_requests
     assert watch.verdict(0.2 if has_requests else 600, needs_requests=True) is None
     assert watch.has_ended_early == ends_early
+
+
+@pytest.mark.parametrize(
+    ("revision", "profile", "is_repeated", "needs_requests", "owes_watch"),
+    [
+        ("jar1.b", "clustered", False, True, False),
+        ("jar2.b", "clustered", True, True, True),
+        ("jar2.b", "clustered", False, False, False),
+        ("jar1.b", "sticky", False, False, False),
+    ],
+    ids=["swap", "swap with a new JAR", "the same in place", "new settings"],
+)
+def test_only_a_swap_cuts_a_watch_short_and_a_new_jar_still_gets_a_whole_one(
+    monkeypatch, revision, profile, is_repeated, needs_requests, owes_watch
+):
+    watch = Mock(new=[NEW], suspect=NEW, has_ended_early=needs_requests)
+    watch.verdict.return_value = None
+    monkeypatch.setattr(checks, "Watch", lambda *_: watch)
+    monkeypatch.setattr(checks, "survival_check_of", Mock())
+    old = Slot("app1", "blue", revision="jar1.a", profile=Profile.STICKY)
+    new = Slot("app1", "green", revision=revision, profile=Profile(profile))
+    rollout_checks = checks.Checks(Mock(), Mock(), Mock())
+    rollout_checks.watch([new], [old], is_repeated=is_repeated)
+    assert watch.verdict.call_args.args[1] == needs_requests
+    assert rollout_checks.owes_watch == owes_watch
 
 
 def test_failed_journey_on_the_old_jvm_fails_the_release(site):
