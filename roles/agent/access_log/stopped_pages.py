@@ -11,7 +11,6 @@ from itertools import groupby
 from math import log1p
 
 from roles.agent.access_log.pages import RequestGroup, by_page, is_quick, total
-from roles.agent.access_log.requests import NOTHING
 
 # A page has stopped if it has missed so many successes, at the rate of its last RECENT_SUCCESSES.
 SURELY_MISSED, RECENT_SUCCESSES = 12, 200
@@ -91,5 +90,5 @@ def _due_to_stop(
     broken = (each for each in streak if not each.is_refused)
     return [
         *(missing if are_visitors(clients, traffic) else ()),
-        *(each for each in broken if each.client in regulars or NOTHING in regulars),
+        *(each for each in broken if each.client in regulars),
     ]

@@ -15,6 +15,8 @@ SIGNIFICANCE = 1e-4
 LASTING_SIGNIFICANCE = 0.01
 # The error rate must also exceed both FACTOR times the usual rate, and LEAST_SHARE.
 FACTOR, LEAST_SHARE = 2, 0.01
+# A client with so many times the errors of the others may be a bot.
+BOT_FACTOR = 3
 SHOWN_PAGES = 5
 
 
@@ -69,17 +71,17 @@ def _is_worse(rate: Rate, usual: Rate, significance: float = SIGNIFICANCE) -> bo
 def _without_bots(
     requests: Sequence[RequestGroup], unserved: Collection[RequestGroup], traffic: Counter[str]
 ) -> Rate:
-    """Count no more errors of a client than the third worst has, because a bot can provoke them.
+    """Leave out the errors of the two worst clients, if they have far more than the next one.
 
-    If two addresses stand for all visitors, the second one sets the limit.
+    A bot can provoke errors. If those two addresses stand for all visitors, only one is left out.
     """
     errors = Counter[str]()
     for each in requests:
         errors[each.client] += each.count if each.has_failed and each not in unserved else 0
     worst = dict(errors.most_common(2))
     rank = 1 if are_visitors(worst, traffic) else 2
-    limit = max(sorted(errors.values(), reverse=True)[rank:], default=0)
-    surplus = sum(max(count - limit, 0) for count in worst.values())
+    limit = BOT_FACTOR * max(sorted(errors.values(), reverse=True)[rank:], default=0)
+    surplus = sum(count for count in worst.values() if count > limit)
     rate = Rate.of(requests, unserved)
     return Rate(rate.failed - surplus, rate.requests - surplus)
 
@@ -120,7 +122,8 @@ def goes_on_failing(
     unserved: Collection[RequestGroup],
 ) -> bool:
     """Return whether the result of `worse_pages` holds for further requests."""
-    rate = Rate.of([each for each in requests if each.page in pages], unserved)
+    own = [each for each in requests if each.page in pages]
+    rate = _without_bots(own, unserved, traffic_of([*usual, *requests]))
     usual_rate = _or_assumed(Rate.of([each for each in usual if each.page in pages]))
     return rate.failed > 1 and _is_worse(rate, usual_rate, LASTING_SIGNIFICANCE)
 

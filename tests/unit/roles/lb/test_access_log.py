@@ -1,12 +1,13 @@
 """The queries that read the access log: for a run, and for the health of a load balancer."""
 
 import subprocess
-from time import time
+from time import localtime, strftime, time
 from unittest.mock import Mock
 
 import pytest
 
 from roles.agent.access_log.reading import CHUNK
+from roles.agent.access_log.requests import CUT_OFF
 from roles.agent.health.symptoms import Symptoms
 from roles.agent.machine.files import Files
 from roles.agent.queries.read_log import FULL_DISK_BYTES, LogPart, Part, main
@@ -55,6 +56,30 @@ def test_successes_name_the_first_clients_and_any_that_is_alone(tmp_path, client
     (tmp_path / "log").write_text("".join(line(at=now, client=each) for each in clients))
     found, _ = read(tmp_path / "log")
     assert named.items() <= {each.client: each.count for each in found}.items()
+
+
+def write_cut_off_pages(log, error_log, count):
+    now = time()
+    abort = (
+        f"{strftime('%Y/%m/%d %H:%M:%S', localtime(now))} [error] 7#7: *9 upstream prematurely "
+        "closed connection while reading upstream, client: 203.0.113.1, server: _, "
+        'request: "GET /article?a=1 HTTP/1.1", upstream: "http://192.0.2.11:8080/article?a=1"\n'
+    )
+    log.write_text(line(uri="/article", at=now - 60) + line(uri="/article", at=now) * count)
+    error_log.write_text(abort * count)
+
+
+def test_cut_off_response_has_its_own_status(tmp_path):
+    write_cut_off_pages(tmp_path / "log", tmp_path / "log.errors", 2)
+    assert statuses(read(tmp_path / "log")[0]) == [200, CUT_OFF, CUT_OFF]
+
+
+def test_cut_off_responses_are_a_symptom(tmp_path):
+    places = {name: tmp_path / name for name in ("access_log", "error_log", "state", "site_file")}
+    write_cut_off_pages(places["access_log"], places["error_log"], 5)
+    variables = {name: str(path) for name, path in places.items()} | {"removed_pages": ""}
+    script = text_of_script("recent_errors", variables)
+    assert "GET /article have failed" in subprocess.check_output(["sh"], input=script, text=True)
 
 
 def test_only_the_end_of_a_large_log_is_read(tmp_path):

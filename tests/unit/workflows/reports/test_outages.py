@@ -4,13 +4,15 @@ from dataclasses import replace
 from unittest.mock import Mock
 
 import pytest
+from pyinfra.api.state import StateStage
 
 from roles.agent.access_log.requests import CUT_OFF
 from roles.engine.replies import NoReply
-from session_cluster.commands.deploy import outage_check
+from session_cluster.commands.deploy import outage_check, session_check
 from session_cluster.shared.reports.outages import outage_in, was_failing
 from session_cluster.shared.run.record import RunRecord, Serving
 from tests.unit.doubles.access_logs import requests
+from tests.unit.doubles.answering_hosts import AnsweringHosts
 
 BEFORE, RUN = range(-120, 0), range(300)
 MANY = [f"visitor{number}" for number in range(8)]
@@ -96,3 +98,14 @@ def test_maintenance_page_is_no_outage(monkeypatch, maintenance):
 def test_unreadable_log_rules_out_no_outage(monkeypatch):
     (line,) = outage_of_run(monkeypatch, NoReply("the disk is full"))
     assert "lb1" in line and "the disk is full" in line
+
+
+@pytest.mark.parametrize("lines", [[], ["An outage.", "GET /cart: 9 of 9 failed"]])
+def test_outage_fails_the_run_at_its_end(monkeypatch, lines):
+    run = AnsweringHosts(monkeypatch).run()
+    run.inventory.state.current_stage = StateStage.Execute
+    monkeypatch.setattr(session_check, "require_sessions", lambda run: None)
+    monkeypatch.setattr(session_check, "outage_during", lambda run: lines)
+    errors = [each.args[0] for each in session_check.finish._inner(run, run.members[0])]
+    assert ["GET /cart" in each for each in errors] == [True] * bool(lines)
+    assert bool(run.failure) == bool(lines)

@@ -211,3 +211,9 @@ def test_repeated_requests_tell_a_flaky_release_from_a_flaky_page(
 
     found = [repeat(asking(new_share), asking(old_share), is_error) for _ in range(100)]
     assert least <= found.count(Finding(ProbeResponse(500))) <= most
+
+
+def test_bots_fail_nothing_beside_a_stray_error_or_a_gap_between_unnamed_visitors():
+    served = visits(200, [*BEFORE, *range(0, 60, 8)], ["-"], method="POST", count=2)
+    bots = visits(500, WATCH, ["bot1", "bot2"], method="POST")
+    assert not watch(served + bots + visits(500, [1, 20], ["anna"], method="POST") + others())
