@@ -143,7 +143,7 @@ class TestSameSessions:
         output = site.release("f", site.jar_with_changed_coupon())
         assert sessions_in(output) == Sessions(staying=3) and "kit.habits.Coupon" in output
         late = site.visitor("late", "coupon")
-        assert (editions_of(early), editions_of(late)) == ({"e"}, {"f"})
+        assert (editions_of(*regulars, early), editions_of(late)) == ({"e"}, {"f"})
         browse(*regulars, early, late)
 
         output = site.roll_back()

@@ -7,6 +7,7 @@ consists of the logged requests to the previous release.
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
+from math import inf
 from time import monotonic, time
 
 import gevent
@@ -91,7 +92,12 @@ class Watch:
         self._emptied = move.emptied if move else ()
         self._witness = SlotWitness(run, new, previous)
         self.began = time()
-        self._counts_from = move.began if move else self.began - 1
+        # Visitors reach a JVM before the watch begins, and earlier ones may have had its address.
+        since = {each.address: each.since for each in run.record.releases}
+        self._counts_from = {
+            each.address: move.began if move else since.get(each.address, self.began) - 1
+            for each in [*new, *self._emptied]
+        }
         self.before = {lb: run.first_facts[lb] for lb in run.cluster.lb}
         self.logs = [AccessLog(run, lb, facts.log_end) for lb, facts in self.before.items()]
         self.looks = {each: look_at(run, each) for each in new}
@@ -110,7 +116,8 @@ class Watch:
         # Add the requests that were logged during this deploy. Skip this if the app was restarted
         # in place (`previous` is empty). Both releases then have the same upstream address, so
         # their requests can't be told apart.
-        during_run = _to(previous, self._read()) if previous and not cutover else []
+        self._unjudged = self._read() if previous and not cutover else []
+        during_run = _to(previous, self._unjudged)
         self.of_new = Comparison(
             before_run + during_run, self._witness, time, run.settings.removed_pages
         )
@@ -118,7 +125,6 @@ class Watch:
         recent = by_page(each for each in before_run if each.time > run_began - RECENT_SECONDS)
         self._worked = {page for page, own in recent.items() if not Rate.of(own).failed}
         self._of_old = Comparison(before_run, SlotWitness(run, previous, new), time)
-        self._unjudged_old = during_run
 
     def _read(self, back: int = 0, until: int = 0) -> list[RequestGroup]:
         def read(log: AccessLog) -> list[RequestGroup]:
@@ -150,10 +156,10 @@ class Watch:
 
     def _judge_requests(self, is_last: bool) -> WatchVerdict | None:
         """Read the logs. Return a fault of the new release, and note harm to the previous one."""
-        requests = self._read()
-        # Filter by time too: after a restart in place, the previous release had the same address.
-        to_new = _to([*self.new, *self._emptied], requests)
-        to_new = [each for each in to_new if each.time >= self._counts_from]
+        requests, self._unjudged = self._unjudged + self._read(), []
+        to_new = [
+            each for each in requests if each.time >= self._counts_from.get(each.upstream, inf)
+        ]
         to_old = _to(self.previous, requests)
         failing = {
             each.upstream for each in to_new if each.has_failed or each.is_abandoned_after_wait
@@ -164,11 +170,10 @@ class Watch:
             return found
         judged = [
             each
-            for each in self._unjudged_old + to_old
+            for each in to_old
             if each.page in self._worked and each.status not in NO_RESPONSE
             if each.is_served or each.has_failed
         ]
-        self._unjudged_old = []
         self._harm = self._harm or self._as_harm(self._of_old.verdict(judged, to_new, is_last))
         return None
 

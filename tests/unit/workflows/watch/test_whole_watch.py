@@ -15,7 +15,7 @@ from session_cluster.rollout.watch import watching
 from session_cluster.rollout.watch.witness import Watched
 from session_cluster.shared.cluster.facts import HostFacts, PastRun
 from session_cluster.shared.reports.error_rates import Rate
-from session_cluster.shared.run.record import RunRecord
+from session_cluster.shared.run.record import RunRecord, Serving
 from tests.unit.doubles.access_logs import requests
 
 SERVER = Mock(url_address="192.0.2.11")
@@ -31,7 +31,7 @@ class Site:
 
     def __init__(self):
         self.earlier = [requests(100, path="/news", time=time() - 10, to=OLD.address)]
-        self.later, self.waits = [], []
+        self.later, self.waits, self.releases = [], [], []
         self.journey_errors = {NEW: None, OLD: None}
         # The status for the kit's own requests.
         self.statuses = {NEW: 500, OLD: 200}
@@ -59,7 +59,7 @@ class Site:
     def watch(self, cutover=0, move=None):
         facts = {self.lb: HostFacts(past_runs=self.past_runs)}
         run = Mock(first_facts=facts, cluster=Mock(lb=[self.lb]), lease=Mock(lost_on=None))
-        run.record = RunRecord()
+        run.record = RunRecord(releases=self.releases)
         run.settings.configure_mock(removed_pages=self.removed_pages, read_timeout=60)
         return watching.Watch(run, [NEW], [] if move else [OLD], cutover, move)
 
@@ -133,6 +133,15 @@ def test_errors_of_a_rolled_back_release_are_no_baseline(
     site.past_runs = (PastRun(time() - 110, time() - 90, has_failed, work),)
     usual = site.watch(int(time()) if is_resumed else 0).of_new.usual
     assert Rate.of(usual) == (errors, 100 + errors)
+
+
+@pytest.mark.parametrize(("seconds_ago", "is_faulty"), [(3, True), (30, False)])
+def test_requests_between_the_cutover_and_the_watch_count(site, seconds_ago, is_faulty):
+    site.releases.append(Serving(time() - 5, NEW.address, "jar2", "jar2.a", Profile.STICKY))
+    site.later = answered(500, NEW.address, at=time() - seconds_ago)[:1]
+    watch = site.watch()
+    site.later = []
+    assert bool(watch.verdict(0)) == is_faulty
 
 
 def test_second_watch_counts_the_requests_that_the_old_jvm_has_forwarded(site):
