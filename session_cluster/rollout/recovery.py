@@ -1,6 +1,6 @@
 """Restores a working site after a failed rollout, and describes the resulting state to the user."""
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import nullcontext, suppress
 from dataclasses import replace
 
@@ -153,11 +153,27 @@ class Recovery:
             self.observer.read_again()
             return self._restore(failed, False, reason)
         if revisions:
-            return f"Rolled back: {', '.join(revisions)}."
+            return f"Rolled back: {', '.join(revisions)}.{self._close_added(failed, revisions)}"
         if stays and (self.record.releases or self.observer.previous_revisions()):
             return f"The release stays, because {stays}."
         active = (f"{name}: {each or 'none'}" for name, each in self.observer.releases().items())
         return f"Active releases: {', '.join(active)}."
+
+    def _close_added(self, failed: Goal, restored: Collection[str]) -> str:
+        """Take the servers out of rotation that the deploy has added: they can't go back."""
+        added = frozenset(
+            each.name
+            for each in self.run.cluster.app
+            if each.name not in restored and each not in self.run.unreadable
+            if (facts := self.observer.facts(each)).revision == self.run.decision.revision
+            if not facts.previous
+        )
+        return f" {self._take_out(failed, added)}" if added else ""
+
+    def _take_out(self, failed: Goal, servers: frozenset[str]) -> str:
+        self.observer.read_again()
+        self.rollout_for(replace(recovery_goal(failed, {}), failing=servers)).execute()
+        return f"No new visitors go to {', '.join(sorted(servers))} until the next run."
 
     def _test_active_releases(self, failed: Goal) -> Iterator[str]:
         """Run the journey on each server; yield the results.
@@ -176,8 +192,7 @@ class Recovery:
             yield f"Release {releases[server]} on {server} {result}."
         failing = frozenset(server for server, error in errors.items() if error)
         if failing and failing < errors.keys():
-            self.rollout_for(replace(rollout.goal, failing=failing)).execute()
-            yield f"No new visitors go to {', '.join(sorted(failing))} until the next run."
+            yield self._take_out(failed, failing)
         has_run = RAN in self.record.migrations.values()
         unchanged = ", with the migrations that ran unchanged" if has_run else ""
         if failing:

@@ -303,7 +303,7 @@ class Goal:
     # How the new revision migrates the database. No other revision may run during a "breaking"
     # migration.
     migrates: Literal["", "compatible", "breaking"] = ""
-    # The servers that report readiness, but fail the journey.
+    # The servers that report readiness, but fail the journey or have only the failed release.
     failing: frozenset[str] = frozenset()
     # For a swap to `clustered`: false if the release is known to use Java's serialization for
     # Redis. Otherwise only its running JVM can tell whether a `RedisFitness.fault` matters.

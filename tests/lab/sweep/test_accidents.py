@@ -161,14 +161,17 @@ class TestOneAppServer:
         assert "Java was replaced" in rig.deploy_well().output
 
     def test_rollback_works_without_its_java_and_keeps_todays_password(self, rig, tmp_path):
-        password = 'app_environment={{"DB_PASSWORD": "{}"}}'.format
+        def password(value):
+            (tmp_path / "app.env").write_text(f"DB_PASSWORD={value}\n")
+            return f"app_env_file={tmp_path / 'app.env'}"
+
         rig.run("app1", f"cp -p {JAVA} /opt/old-java")
         rig.deploy_well("java_command=/opt/old-java", password("earlier"))
         before = rig.releases()
         rig.deploy_well(releases.light(tmp_path / "next.jar"), password("later"))
         rig.run("app1", "rm /opt/old-java")
         output = rig.deploy_well(script="rollback.py").output
-        assert "/opt/old-java" in output and "keep today's values: DB_PASSWORD" in output
+        assert "/opt/old-java" in output and "DB_PASSWORD" in output
         assert 'DB_PASSWORD="later"' in rig.run("app1", f"cat /etc/{APP}/{APP}.env")
         assert rig.releases() == before
 

@@ -38,6 +38,13 @@ def release(version):
     return write_release(STATE / OWN_FILE_LAB, version)
 
 
+def roll_back_with_secrets(rig, data):
+    """Each release has its own secrets, which return only if the operator accepts that."""
+    refusal = rig.deploy(*data, script="rollback.py").output
+    accepted = settings_in(refusal, "all the same, add")["accept_differences"]
+    rig.deploy_well(*data, f"accept_differences={accepted}", script="rollback.py")
+
+
 class TestOwnNginxFile:
     @pytest.fixture(scope="class")
     @classmethod
@@ -84,7 +91,7 @@ class TestOwnNginxFile:
     def test_rollback_copies_static_files_to_a_load_balancer_that_lacks_them(self, rig):
         version = "$(grep -l '<title>c' */files/index.html | cut -d/ -f1)"
         rig.run("lb2", f"cd {Paths(APP).state}/static && rm -r {version}")
-        rig.deploy_well(*release("d"), script="rollback.py")
+        roll_back_with_secrets(rig, release("d"))
         assert [rig.run(lb, LOOK).split()[0] for lb in LBS] == ["c", "c"]
 
     def test_maintenance_works_with_an_own_file_and_survives_a_kill(self, rig):
@@ -113,9 +120,7 @@ class TestOwnNginxFile:
             assert seen_by_app(rig, "draining").startswith("secret key a\n")
             assert rig.deploy_well(*second).changed == {}
 
-            refusal = rig.deploy(*second, script="rollback.py").output
-            accepted = settings_in(refusal, "all the same, add")["accept_differences"]
-            rig.deploy_well(*second, f"accept_differences={accepted}", script="rollback.py")
+            roll_back_with_secrets(rig, second)
             click(new, "#show", "b: a cart")
             new.reload()
             assert new.title() == "a"

@@ -7,6 +7,7 @@ import pytest
 
 from roles.agent.slots.facts import Revision
 from roles.app.facts import AppFacts
+from roles.engine.member import Member
 from roles.profile import Profile
 from session_cluster.rollout import recovery
 from session_cluster.rollout.plan.actions import Action
@@ -78,3 +79,19 @@ def test_recovery_does_not_restart_sessions_into_a_redis_that_loses_keys(rolled_
 def test_moved_sessions_never_return_to_a_mix_of_profiles(rolled_back, other, back):
     slot = Slot("app2", "blue", state="active", profile=other)
     assert rolled_back("watch", others=[slot]) == back
+
+
+@pytest.mark.parametrize(("revision", "closed"), [("new", {"app2"}), ("old", set())])
+def test_added_server_with_only_the_failed_release_gets_no_visitors(monkeypatch, revision, closed):
+    monkeypatch.setattr(recovery, "fresh_caches", MagicMock())
+    monkeypatch.setattr(recovery.Observer, "read_again", Mock())
+    facts = {"app1": UPDATED, "app2": AppFacts(revision=revision)}
+    servers = [Member(name, "192.0.2.11") for name in facts]
+    run = Mock(cluster=Mock(app=servers, lb=[]), facts=lambda each: facts[each.name], unreadable={})
+    run.disconnected, run.record = set(), Mock(started=False, moved_sessions={})
+    run.decision.revision, run.decision.secrets = "new", {}
+    failed, rollout_for = Mock(goal=Goal("run", PORTS), start_pages=None), Mock()
+    rollout_for.return_value.plan = Plan()
+    error = StepError(Step(Action.WATCH), [Problem("app1", "it fails")])
+    list(recovery.Recovery(run, rollout_for).recover(failed, error))
+    assert rollout_for.call_args.args[0].failing == closed
