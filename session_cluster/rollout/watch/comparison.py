@@ -23,12 +23,15 @@ from session_cluster.shared.reports.error_rates import (
     broken_pages,
     failure_lines,
     goes_on_failing,
+    seconds_of,
     worse_pages,
 )
 
 # A release may close or remove a page. That is a fault only if the page is busy: it has served
 # BUSY_REQUESTS, and now refuses BUSY_REFUSALS in a row.
 BUSY_REQUESTS, BUSY_REFUSALS = 10, 5
+# A page that has served so many times fewer requests than usual may be hanging.
+SILENT_FACTOR = 4
 # The most pages to request in one look, because a scanner can fail on thousands.
 MOST_PAGES = 3
 
@@ -79,6 +82,17 @@ class Comparison:
         unusual = [each for each in requests if not each.is_served or _is_turned_away(each)]
         self._doubtful.update(each.page for each in unusual if each.method == "GET")
         return self._repeat_suspects(is_last) or (self._test_rates() if unusual else None)
+
+    def silent_pages(self, seconds: float) -> list[str]:
+        """Return the busy pages that have served far fewer requests in `seconds` than usual."""
+        served = by_page(each for each in self.requests if each.is_served)
+        length = seconds / seconds_of(self.usual)
+        return [
+            page
+            for page, usual in self._usual_pages.items()
+            if is_quick(usual)
+            and total(usual) * length >= SILENT_FACTOR * (total(served[page]) + 1)
+        ]
 
     def _repeat_suspects(self, is_last: bool) -> WatchVerdict | None:
         due = {p for p in self._doubtful if is_last or self._next_repeat.get(p, 0) <= self._now()}
@@ -137,7 +151,8 @@ class Comparison:
         if not (earlier and self._worse):
             return None
         own = [each for each in self.requests if each.page in worse]
-        if refused := [each for each in own if each.is_refused and each in stopped]:
+        refused = [each for each in own if each.is_refused and each in stopped]
+        if 2 * total(refused) > Rate.of(own, stopped).failed:
             return _refusal_verdict(refused[-1], refused[-1].status)
         rates = f"{Rate.of(self.requests, stopped)} failed; before, {Rate.of(self.usual)}"
         return WatchVerdict(rates, failure_lines(own, stopped))

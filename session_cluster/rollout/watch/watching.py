@@ -14,12 +14,12 @@ import gevent
 from gevent.pool import Group
 from pyinfra import logger
 
-from roles.agent.access_log.pages import RequestGroup, by_page, is_quick, total
+from roles.agent.access_log.pages import RequestGroup, by_page
 from roles.agent.limits import MANY_CRASHES
 from roles.engine.replies import NoReply
 from roles.engine.steps.changes import lost_lock_message
 from roles.lb.access_log import BASELINE_BYTES, AccessLog
-from session_cluster.rollout.watch.comparison import BUSY_REQUESTS, Comparison
+from session_cluster.rollout.watch.comparison import Comparison
 from session_cluster.rollout.watch.old_releases import SHARED_DATA
 from session_cluster.rollout.watch.verdict import WatchVerdict
 from session_cluster.rollout.watch.witness import SlotWitness, Watched, look_at
@@ -296,12 +296,7 @@ class Watch:
         """
         # The test of rates must fail twice, which takes two of nginx's read timeouts in a row.
         limit = min(2 * (self.run.settings.read_timeout + JOURNEY_SECONDS), MOST_EXTRA_SECONDS)
-        served = {each.page for each in self.of_new.requests if each.is_served}
-        silent = [
-            page
-            for page, usual in by_page(self.of_new.usual).items()
-            if page not in served and total(usual) >= BUSY_REQUESTS and is_quick(usual)
-        ]
+        silent = self.of_new.silent_pages(time() - self.began)
         if extra_seconds > limit or not silent:
             return False
         replies = (log.open_requests({each.port for each in self.new}) for log in self.logs)
@@ -310,8 +305,8 @@ class Watch:
         if is_stuck and not self._is_prolonged:
             self._is_prolonged = True
             logger.warning(
-                f"Watching longer: requests are waiting, and {silent[0]} has not responded since "
-                "the cutover."
+                f"Watching longer: requests are waiting, and {silent[0]} has hardly responded "
+                "since the cutover."
             )
         return self._is_prolonged
 

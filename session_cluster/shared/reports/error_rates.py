@@ -71,9 +71,10 @@ def _is_worse(rate: Rate, usual: Rate, significance: float = SIGNIFICANCE) -> bo
 def _without_bots(
     requests: Sequence[RequestGroup], unserved: Collection[RequestGroup], traffic: Counter[str]
 ) -> Rate:
-    """Leave out the errors of the two worst clients, if they have far more than the next one.
+    """Leave out the errors of the two worst clients, because a bot can provoke errors.
 
-    A bot can provoke errors. If those two addresses stand for all visitors, only one is left out.
+    A client passes for a bot if it has far more errors than the next one, or hardly any successes.
+    If the two addresses stand for all visitors, the second one is that next one.
     """
     errors = Counter[str]()
     for each in requests:
@@ -81,7 +82,11 @@ def _without_bots(
     worst = dict(errors.most_common(2))
     rank = 1 if are_visitors(worst, traffic) else 2
     limit = BOT_FACTOR * max(sorted(errors.values(), reverse=True)[rank:], default=0)
-    surplus = sum(count for count in worst.values() if count > limit)
+    surplus = sum(
+        count
+        for client, count in worst.items()
+        if count > min(limit, BOT_FACTOR * (traffic[client] + 1))
+    )
     rate = Rate.of(requests, unserved)
     return Rate(rate.failed - surplus, rate.requests - surplus)
 
@@ -97,7 +102,7 @@ def worse_pages(
     """
     pages, usual_pages, traffic = by_page(requests), by_page(usual), traffic_of([*usual, *requests])
     # nginx logs a long poll's quick failures long before its successes, so estimate those.
-    length = _seconds(requests) / _seconds(usual)
+    length = seconds_of(requests) / seconds_of(usual)
     still_open = {
         page: max(round(total(own) * length) - total(pages[page]), 0)
         for page, own in usual_pages.items()
@@ -132,7 +137,7 @@ def _or_assumed(usual: Rate) -> Rate:
     return ASSUMED if not usual.failed and usual.requests < ASSUMED.requests else usual
 
 
-def _seconds(requests: Sequence[RequestGroup]) -> float:
+def seconds_of(requests: Sequence[RequestGroup]) -> float:
     times = [each.time for each in requests]
     return max(times, default=0) - min(times, default=0) + 1
 

@@ -217,3 +217,20 @@ def test_bots_fail_nothing_beside_a_stray_error_or_a_gap_between_unnamed_visitor
     served = visits(200, [*BEFORE, *range(0, 60, 8)], ["-"], method="POST", count=2)
     bots = visits(500, WATCH, ["bot1", "bot2"], method="POST")
     assert not watch(served + bots + visits(500, [1, 20], ["anna"], method="POST") + others())
+
+
+@pytest.mark.parametrize(
+    ("before", "served", "is_silent"),
+    [(BEFORE, [], True), (BEFORE, [9, 40], True), (BEFORE, WATCH, False), ([-3000, -9], [], False)],
+    ids=["no response", "only redirects to the login", "as usual", "rare page"],
+)
+def test_only_a_busy_page_can_be_silent(before, served, is_silent):
+    comparison = Comparison(visits(200, before), Releases(), lambda: 60)
+    comparison.verdict(visits(200, served), [], is_last=False)
+    assert comparison.silent_pages(60) == ["GET /summary"] * is_silent
+
+
+def test_hang_is_not_called_a_refusal_for_a_few_expired_logins():
+    log = visits(200, BEFORE, MANY, method="POST") + visits(504, WATCH, MANY, method="POST")
+    _, verdict = watch(log + visits(403, WATCH, method="POST"))
+    assert "refuses" not in verdict.fault and not verdict.refusing

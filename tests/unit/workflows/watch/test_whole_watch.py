@@ -102,6 +102,7 @@ def test_repeated_watch_compares_with_the_requests_before_the_interrupted_run(si
 @pytest.mark.parametrize(("waits", "is_faulty"), [([6, 7, 8], True), ([], False)])
 def test_watch_lasts_until_waiting_requests_have_ended(site, waits, is_faulty):
     watch, site.waits = site.watch(), waits
+    watch.began -= 60
     assert bool(watch.verdict(0)) == is_faulty
 
 
