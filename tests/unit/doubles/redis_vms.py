@@ -144,7 +144,8 @@ class RedisVm:
     def restart(self):
         self.systemd.stop(REDIS)
         self.systemd.start(REDIS)
-        assert self.machine.clock.wait_for(self.host.redis().info, 20)
+        # Redis answers INFO while it still loads its data, but no PING.
+        assert self.machine.clock.wait_for(lambda: self.host.redis().attempt("PING") == "PONG", 20)
 
     def restarts(self, unit=REDIS):
         return self.systemd.calls.count(f"restart {unit}")
