@@ -68,19 +68,21 @@ def site_port_error(run: Run, lb: Member) -> str | None:
 
 def site_report(run: Run, lb: Member, address: str) -> tuple[bool, str]:
     """Return whether the site answers and this machine reaches it, and a line with its URL."""
-    settings = run.settings
-    url = f"{site_url(settings, url_address(address))}{settings.actuator.site}/"
+    settings, statuses = run.settings, site_check_of(run, lb).findings.statuses
+    # With nginx_site, the app may be at another path, and a front end at this one.
+    path = f"{settings.actuator.site}/"
+    path = path if path in statuses else settings.public_path(path)
+    url = f"{site_url(settings, url_address(address))}{path}"
     if error := connection_error(address, settings.visitor_port):
         return False, (
             f"{url} is deployed, but this machine can't connect to {address} ({reason(error)}). "
             f"{opening_advice(partial(_ask, run), lb, settings.listen_ports, None)} If the site is "
             "private on purpose, there is nothing to do."
         )
-    response = site_check_of(run, lb).findings.response
-    if response is None:
+    if path not in statuses:
         return False, f"{url} is deployed, but the run has not seen it answer."
     where = f" at {address} (DNS was not checked)" if settings.site_host else ""
-    return True, f"The site answers with status {response.status}{where}: {url}"
+    return True, f"The site answers with status {statuses[path]}{where}: {url}"
 
 
 def _show_site(run: Run) -> None:

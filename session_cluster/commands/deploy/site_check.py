@@ -58,6 +58,8 @@ class Findings:
     is_down: bool = False
     # The start pages that used to work and are broken now, by name.
     broken: dict[str, Difference] = field(default_factory=dict)
+    # The status of each start page that was requested, by name.
+    statuses: dict[str, int] = field(default_factory=dict)
 
     @property
     def has_fault(self) -> bool:
@@ -88,7 +90,8 @@ class SiteCheck:
             is_down = _is_unanswered(ask(lb, [other], AFTER).get(other), ignored)
         recorded = {page.name: page.status for page in recorded_pages(run.facts(lb).start_pages)}
         pages = [page._replace(status=recorded.get(page.name, 0)) for page in self._pages]
-        self.findings = Findings(response, is_down, _broken(pages, found, ignored))
+        statuses = {p.name: found[p.request].status for p in pages if p.request in found}
+        self.findings = Findings(response, is_down, _broken(pages, found, ignored), statuses)
         return self.findings
 
     def require(self) -> None:

@@ -79,6 +79,13 @@ def test_usual_errors_and_removed_pages_are_no_failure(site, recorded, now):
     assert f"answers with status {now}" in site.last_line
 
 
+def test_last_line_has_the_status_of_the_url_that_it_names(site):
+    api = "location /api/ { proxy_pass http://image-studio/; }"
+    site.start(401, own=f"server {{ listen PORT; location / {{ return 200; }} {api} }}")
+    assert site.errors(0) == ""
+    assert re.search(r"status 200: http://[^/]+/$", site.last_line)
+
+
 def test_single_error_is_no_failure(site):
     site.start(500, 200)
     assert site.errors(200) == ""
