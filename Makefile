@@ -23,7 +23,7 @@ PARALLEL = $(PYTEST) -q -n $(WORKERS) --dist loadscope --no-loadscope-reorder $(
 # The longest files come first, so that all workers end at about the same time.
 TESTS := tests/lab tests/apps tests/browser tests/unit
 
-.PHONY: machine history help demo test test-all test-rest core-tests rest-tests sweep-tests lint unit site full-site upgrade jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence swap-picture sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
+.PHONY: machine history help demo test test-all test-rest core-tests story-tests local-tests sweep-tests lint unit site full-site upgrade jars core-jars lab-images lab-tests app-tests sample-app library lab-up lab-down bench evidence swap-picture sweep settings-table set-up packages python browser engine sbom audit supply-chain-tools
 
 help: ## Show this list
 	@grep -E '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*## /\t/' | expand -t 14
@@ -33,7 +33,7 @@ demo: machine ## Start a cluster on this machine and verify it
 
 # `packages` runs alone, because it may ask for sudo's password.
 CORE := packages -- python engine core-jars -- lint core-tests
-REST := engine browser jars -- rest-tests
+REST := engine browser jars -- story-tests -- local-tests
 
 test: machine history ## Lint, the quick tests, and the main job on a lab
 	@PART=core setup/timed.sh $(CORE)
@@ -61,8 +61,13 @@ core-tests: WORKERS := 3
 core-tests:
 	@$(PARALLEL) -m "not thorough and not sweep" $(TESTS)
 
-rest-tests:
-	@$(PARALLEL) -m "thorough and not sweep" $(TESTS)
+story-tests:
+	@$(PARALLEL) -m "thorough and not sweep" tests/lab
+
+# Many of these tests wait for a server or a timer, so a third worker keeps both processors busy.
+local-tests: WORKERS := 3
+local-tests:
+	@$(PARALLEL) -m "thorough and not sweep" $(filter-out tests/lab,$(TESTS))
 
 # The model's new seeds take seconds, so the progress log shows their result first.
 sweep-tests:

@@ -53,7 +53,7 @@ class Topology:
     the hosts have Python before the first deploy, as cloud images do. `newer` has the
     names of hosts that already run the newest suite. lab/ubuntu.py explains `like_ubuntu`.
     Hosts already have the packages of their role (lab/packages.py), except the first `bare` ones
-    of each group.
+    of each group in `bare_groups`.
     """
 
     name: str
@@ -67,6 +67,7 @@ class Topology:
     memory_gb: int | None = None
     like_ubuntu: bool = False
     bare: int = 0
+    bare_groups: tuple[str, ...] = GROUPS
 
     @property
     def hosts(self) -> list[LabHost]:
@@ -89,7 +90,7 @@ class Topology:
         return SUITES[-1] if host.name in self.newer else self.suite
 
     def is_bare(self, host: LabHost) -> bool:
-        return host.number // len(GROUPS) < self.bare
+        return host.group in self.bare_groups and host.number // len(GROUPS) < self.bare
 
     def container(self, host: LabHost) -> str:
         """Return the name of a host's container."""

@@ -1,7 +1,6 @@
 """Install the kit as a package, and use it like a pipeline: without HOME, SSH agent or terminal."""
 
 import os
-import re
 import subprocess
 import sys
 from dataclasses import dataclass
@@ -10,6 +9,7 @@ from time import monotonic
 
 import pytest
 
+from lab.commands import BIN
 from lab.topology import PROJECT
 from tests.lab.agreement import note_run
 from tests.lab.rig import APP, JAR_BOOT4, Rig
@@ -67,16 +67,20 @@ def install(folder: Path, is_pinned: bool = True) -> InstalledKit:
 
     Unless it `is_pinned`, it gets the newest versions that it allows, as with the README's command.
     """
-    pinned = re.findall(
-        r"^[\w.-]+==[^\\\n]+", REQUIREMENTS.read_text(encoding="utf-8"), re.MULTILINE
-    )
-    versions = folder / "versions.txt"
-    versions.write_text("\n".join(pinned) if is_pinned else "")
     kit = InstalledKit.installed_in(folder)
     environment = kit.command.parents[1]
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", environment], check=True)
-    target = [*PIP, "--python", environment / "bin/python", "install", "--constraint", versions]
-    subprocess.run([*target, build_wheel(folder)], check=True)
+    installing = [
+        BIN / "uv",
+        "pip",
+        "install",
+        "--quiet",
+        "--system-certs",
+        "--python",
+        environment,
+    ]
+    constraints = ["--constraints", REQUIREMENTS] if is_pinned else []
+    subprocess.run([*installing, *constraints, build_wheel(folder)], check=True)
     kit.folder.mkdir()
     return kit
 

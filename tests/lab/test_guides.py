@@ -252,7 +252,8 @@ class TestSiteWithPostgresql:
         reader.kit.run("verify", SITE, "-k", "sessions", **reader.variables, TEST_PASSWORD="reader")
 
     def test_database_is_dumped_before_a_compatible_migration(self, rig, reader):
-        reader.add(SETTINGS, f"journey = {JOURNEY}\nwatch_seconds = 0")
+        reader.add(SETTINGS, f"journey = {JOURNEY}")
+        add_lab_settings(reader.kit, 'firewall = "auto"')
         build(reader, "1.1", lambda jar: library(jar, "add"))
         with visitors_of(rig, reader):
             reader.follow("growing#Dump it before each release")

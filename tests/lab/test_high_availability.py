@@ -41,11 +41,11 @@ SHOPS_REDIS_PASSWORD = "/etc/redis/shop.password"
 
 @pytest.fixture(scope="module")
 def rig():
-    """Provide hosts with 1 GB of memory; the first of each kind has none of the packages yet."""
+    """Provide hosts with 1 GB of memory; lb1 and redis1 have none of their packages yet."""
     counts = {"lb": 2, "app": 2, "redis": 3}
-    with Rig(
-        Topology("story-high-availability", "trixie", counts, memory_gb=1, bare=1)
-    ).running() as rig:
+    # test_guides.py installs Java on a bare Debian 13.
+    hosts = {"memory_gb": 1, "bare": 1, "bare_groups": ("lb", "redis")}
+    with Rig(Topology("story-high-availability", "trixie", counts, **hosts)).running() as rig:
         yield rig
 
 
