@@ -15,6 +15,7 @@ from tests.lab.agreement import note_run
 from tests.lab.rig import APP, JAR_BOOT4, Rig
 
 PIP = [sys.executable, "-m", "pip", "--quiet", "--disable-pip-version-check"]
+UV = [BIN / "uv", "pip", "install", "--quiet", "--system-certs"]
 REQUIREMENTS = PROJECT / "requirements.txt"
 
 
@@ -70,17 +71,8 @@ def install(folder: Path, is_pinned: bool = True) -> InstalledKit:
     kit = InstalledKit.installed_in(folder)
     environment = kit.command.parents[1]
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", environment], check=True)
-    installing = [
-        BIN / "uv",
-        "pip",
-        "install",
-        "--quiet",
-        "--system-certs",
-        "--python",
-        environment,
-    ]
     constraints = ["--constraints", REQUIREMENTS] if is_pinned else []
-    subprocess.run([*installing, *constraints, build_wheel(folder)], check=True)
+    subprocess.run([*UV, "--python", environment, *constraints, build_wheel(folder)], check=True)
     kit.folder.mkdir()
     return kit
 
