@@ -3,6 +3,7 @@
 from functools import cache
 from math import ceil
 
+from roles.agent.redis.users import CACHE_MARK
 from roles.engine.agent import PYTHON, program, variables_of
 from roles.engine.member import Member
 from roles.engine.templates import render
@@ -60,10 +61,13 @@ def redis_rights(
     """Return the ACL rules of the app's Redis user.
 
     The rules cover Spring Session's default repository and its indexed repository. They also allow
-    the caches, locks and channels under `redis_key_prefixes`, or everywhere with `own_data`, and
-    CONFIG GET if the app configures Redis itself at startup (`sets_up`).
+    the caches, locks and channels under `redis_key_prefixes`, or else everywhere with `own_data`,
+    and CONFIG GET if the app configures Redis itself at startup (`sets_up`).
     """
-    rights = _owner_rights(own_data) if own_data else _restricted_rights(settings)
+    if own_data and not settings.redis_key_prefixes:
+        rights = _owner_rights(own_data)
+    else:
+        rights = _restricted_rights(settings, own_data or OwnData())
     # The agent takes the first key pattern for the sessions' namespace.
     rights = ["resetkeys", f"~{settings.session_keys}*", *rights]
     return " ".join([*rights, CONFIGURING_COMMAND] if sets_up else rights)
@@ -74,7 +78,7 @@ def _owner_rights(own_data: OwnData) -> list[str]:
     return [*keys, "resetchannels", *OWNER_CHANNELS, *OWNER_COMMANDS]
 
 
-def _restricted_rights(settings: RedisSettings) -> list[str]:
+def _restricted_rights(settings: RedisSettings, own_data: OwnData) -> list[str]:
     prefixes = settings.redis_key_prefixes
     derived = [pattern for prefix in prefixes for pattern in _redisson_patterns(prefix)]
     channels = [
@@ -87,6 +91,7 @@ def _restricted_rights(settings: RedisSettings) -> list[str]:
     ]
     return [
         *(f"~{prefix}*" for prefix in prefixes),
+        *(f"{CACHE_MARK}{prefix}*" for prefix in own_data.caches_under(prefixes)),
         # %RW~ means the same as ~, but the agent doesn't take it for a prefix.
         *(f"%RW~{pattern}" for pattern in derived),
         *("resetchannels", *(f"&{channel}" for channel in channels)),

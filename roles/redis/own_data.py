@@ -1,4 +1,4 @@
-"""The data other than sessions that an app keeps in Redis without `redis_key_prefixes`."""
+"""The data other than sessions that an app keeps in Redis."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -12,7 +12,7 @@ EVERY_KEY = ""
 
 @dataclass(frozen=True)
 class OwnData:
-    """An app's own use of Redis, which needs every key.
+    """An app's own use of Redis, which needs every key unless `redis_key_prefixes` is set.
 
     `caches` are the key prefixes of the caches that the JAR names. The kit deletes only those keys,
     because any other key may be a lock or the only copy of its data.
@@ -27,6 +27,11 @@ class OwnData:
         "*" comes last, because Redis rejects any pattern after it.
         """
         return [f"{prefix}*" for prefix in (*sorted(self.caches), EVERY_KEY)]
+
+    def caches_under(self, prefixes: Iterable[str]) -> list[str]:
+        """Return the caches whose keys begin with one of the prefixes."""
+        allowed = tuple(prefixes)
+        return sorted(each for each in self.caches if each.startswith(allowed))
 
     def text(self) -> str:
         """Return the value that a revision's environment records, such as "prices::*,*"."""

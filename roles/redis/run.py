@@ -98,8 +98,8 @@ class RedisRun:
         )
 
     def granted_data(self) -> OwnData | None:
-        """Return the data for which the app gets every key. Only a Redis's only app does."""
-        if self.run.settings.redis_key_prefixes or self.other_apps():
+        """Return the data that the app may store. In a shared Redis, it must list its prefixes."""
+        if not self.run.settings.redis_key_prefixes and self.other_apps():
             return None
         return self.needed_data()
 

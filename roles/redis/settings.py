@@ -9,7 +9,6 @@ from typing import Annotated, Self
 
 from pydantic import AfterValidator, PrivateAttr, StringConstraints
 
-from roles.agent.redis.room import is_cache_prefix
 from roles.engine.durations import duration_in
 from roles.engine.errors import RefusedError
 from roles.engine.local_paths import LocalFile
@@ -114,8 +113,8 @@ class RedisSettings(SiteSettings):
 
     @property
     def own_data(self) -> OwnData | None:
-        """What the JAR keeps in Redis besides sessions. `redis_key_prefixes` replaces that."""
-        return None if self.redis_key_prefixes else self._read_own_data()
+        """What the JAR keeps in Redis besides sessions."""
+        return self._read_own_data()
 
     @property
     def has_own_data(self) -> bool:
@@ -146,7 +145,7 @@ class RedisSettings(SiteSettings):
         options = ["--data session_profile=sticky"] if self.session_profile.in_redis else []
         if self.redis_key_prefixes:
             options.append("--data 'redis_key_prefixes=[]'")
-        if self._has_redis and self._read_own_data():
+        if self._has_redis and self.own_data:
             options.append(f"{'and ' if options else ''}an empty group redis")
         return " ".join(options)
 
@@ -159,15 +158,6 @@ class RedisSettings(SiteSettings):
         """
         files = ("redis_tls_certificate=", "redis_tls_key=") if self.redis_tls_certificate else ()
         return " ".join(f"--data {each}" for each in ("redis_tls=false", *files))
-
-    @property
-    def cache_prefixes(self) -> list[str]:
-        """The entries of `redis_key_prefixes` that look like cache prefixes, such as "products::".
-
-        The kit deletes the keys with these prefixes during a rollback, for example. The previous
-        release may be unable to deserialize what the newer release has cached.
-        """
-        return list(filter(is_cache_prefix, self.redis_key_prefixes))
 
     @property
     def own_redis_tls(self) -> bool:

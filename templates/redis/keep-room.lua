@@ -25,7 +25,7 @@ local function is_cache_key(key)
     local cache = prefix_of(key, caches)
     if not cache or prefix_of(key, sessions) or #(prefix_of(key, kept) or '') > #cache then return false end
     -- Spring's cache entries are strings. A hash under such a prefix may be a lock.
-    return cache:sub(-2) ~= '::' or redis.call('TYPE', key).ok == 'string'
+    return redis.call('TYPE', key).ok == 'string'
 end
 
 local maxmemory = tonumber(info_field('memory', 'maxmemory'))

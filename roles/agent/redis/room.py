@@ -9,7 +9,7 @@ from contextlib import suppress
 
 from roles.agent.redis.client import RedisError
 from roles.agent.redis.host import RedisHost, value_in
-from roles.agent.redis.users import ADMIN, key_prefixes, user_lines
+from roles.agent.redis.users import ADMIN, cache_prefixes, key_prefixes, user_lines
 
 LOOK_SECONDS = 0.2
 # After this many looks, a changed password and the prefixes of new apps take effect.
@@ -18,19 +18,14 @@ ANSWER_SECONDS = 5
 POLICY = "maxmemory-policy"
 
 
-def is_cache_prefix(prefix: str) -> bool:
-    """Spring's caches end in "::" by default. Locks must never be deleted."""
-    name = prefix.lower()
-    return name.endswith("::") or ("cache" in name and "lock" not in name)
-
-
 def marked_prefixes(acl: str) -> list[str]:
     """Return the prefixes of all apps, with the marks that keep-room.lua explains."""
     marked = []
     for name, line in user_lines(acl).items():
         if name != ADMIN and (prefixes := key_prefixes(line)):
             sessions, *others = prefixes
-            marked += [f"@{sessions}", *(p if is_cache_prefix(p) else f"!{p}" for p in others)]
+            caches = cache_prefixes(line)
+            marked += [f"@{sessions}", *caches, *(f"!{p}" for p in others if p not in caches)]
     return marked
 
 

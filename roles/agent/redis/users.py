@@ -18,6 +18,8 @@ from roles.agent.redis.client import Command
 from roles.agent.slots.fingerprint import sum_of
 
 ADMIN, ADMIN_RIGHTS = "default", "~* &* +@all"
+# Marks a key pattern as that of a cache. To Redis, it is a right to read that the user has anyway.
+CACHE_MARK = "%R~"
 
 
 class User(NamedTuple):
@@ -36,6 +38,14 @@ def user_lines(acl: str) -> dict[str, str]:
 def key_prefixes(line: str) -> list[str]:
     """Return the prefixes of the keys that a user may use. An app's first is for its sessions."""
     return re.findall(r"(?<= )~(\S*)\*(?!\S)", line)
+
+
+def cache_prefixes(line: str) -> list[str]:
+    """Return the prefixes of an app's caches. An app with every key names no other prefixes."""
+    others = key_prefixes(line)[1:]
+    if "" in others:
+        return list(filter(None, others))
+    return re.findall(rf"(?<= ){CACHE_MARK}(\S+)\*(?!\S)", line)
 
 
 def acl_text(files: Files, users: Iterable[User], others: str, replaced: Iterable[str]) -> str:

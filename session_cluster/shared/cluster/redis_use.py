@@ -63,7 +63,7 @@ def read_own_data(settings: Settings) -> OwnData | None:
 
 def own_data_of(artifact: Artifact, settings: Settings) -> OwnData | None:
     if _data_users(artifact, settings) or _caches_in_redis(artifact, settings):
-        return OwnData(frozenset(_cache_prefixes(artifact, settings).values()))
+        return OwnData(_all_cache_prefixes(artifact, settings))
     return None
 
 
@@ -99,6 +99,18 @@ def _cache_prefixes(artifact: Artifact, settings: Settings) -> dict[str, str]:
         start = configuration.value("spring.cache.redis.key-prefix")
     prefixes = {name: f"{start}{name}::" for name in sorted(names)}
     return {name: prefix for name, prefix in prefixes.items() if PLAIN_PREFIX.fullmatch(prefix)}
+
+
+def _all_cache_prefixes(artifact: Artifact, settings: Settings) -> frozenset[str]:
+    """Add the caches whose keys the app computes, if a listed prefix ends with the cache's name."""
+    if not _caches_in_redis(artifact, settings):
+        return frozenset()
+    known = _cache_prefixes(artifact, settings)
+    declared = Configuration(artifact, settings, {}).values("spring.cache.cache-names")
+    names = {*artifact.redis_code.caches.names, *declared} - known.keys()
+    ends = tuple(f":{name}{separator}" for name in names for separator in (":", "::"))
+    listed = (each for each in settings.redis_key_prefixes if f":{each}".endswith(ends))
+    return frozenset([*known.values(), *listed])
 
 
 def _memory_advice(artifact: Artifact, settings: Settings) -> str:
@@ -202,11 +214,9 @@ def redis_warnings(artifact: Artifact, settings: Settings) -> list[str]:
 
 
 def _unknown_cache_warnings(artifact: Artifact, settings: Settings) -> Iterator[str]:
-    if settings.redis_key_prefixes or not _caches_in_redis(artifact, settings):
-        return
-    if not _cache_prefixes(artifact, settings):
+    if _caches_in_redis(artifact, settings) and not _all_cache_prefixes(artifact, settings):
         yield (
             "The kit can't tell which of the app's keys in Redis are caches, so neither a rollback "
             "nor a full Redis empties them. To change that, list the prefixes of all the app's "
-            "keys in redis_key_prefixes: docs/redis.md."
+            "keys in redis_key_prefixes, with one for each cache: docs/redis.md."
         )

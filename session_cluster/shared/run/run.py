@@ -177,8 +177,10 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
 
     def cache_prefixes(self) -> list[str]:
         """Return the key prefixes of the app's caches in Redis."""
-        if self.settings.redis_key_prefixes or self.redis.other_apps():
-            return self.settings.cache_prefixes
+        if listed := self.settings.redis_key_prefixes:
+            return (self._own_data() or OwnData()).caches_under(listed)
+        if self.redis.other_apps():
+            return []
         has_redis = self.cluster.redis or self.settings.redis_address
         if not (has_redis and (self.settings.uses_redis or self.decision.restores_redis)):
             return []
