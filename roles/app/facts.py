@@ -25,6 +25,7 @@ def _inspected(slot: SlotFacts, result: SlotInspection) -> SlotFacts:
         needs_inspection=False,
         unsaveable=result.unsaveable,
         unchecked=result.unchecked,
+        with_tokens=result.with_tokens,
         reason_to_stay=slot.reason_to_stay or result.reason_to_stay,
     )
 
@@ -54,8 +55,7 @@ class AppFacts(DeployedApp, SystemFacts):
     wants_archive: bool = flag()
     # The memory of the JVM that is creating an archive. A move of sessions stops that JVM.
     archiving_mb: int = number(0)
-    # The path of any one file in /var/lib/APP that is not a log. Such a file shows that the app
-    # stores data on disk, which two JVMs running side by side would share.
+    # The path of any one file in /var/lib/APP that is not a log, such as an upload.
     state_file: str = text("")
 
     @property

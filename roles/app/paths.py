@@ -31,10 +31,10 @@ class AppPaths(SitePaths):
     app_state = AppPath("/var/lib/{app}")
     app_logs = AppPath("/var/log/{app}")
     app_cache = AppPath("/var/cache/{app}")
-    # With @blue or @green appended, this is the folder that is mounted as a slot's /tmp. The parent
-    # folder belongs to root, so the app can't replace the slot's folder with a symlink.
+    # With @USER appended, this is the folder that both slots mount as /tmp. The parent folder
+    # belongs to root, so the app can't replace its folder with a symlink.
     app_temporary = AppPath("/var/cache/session-cluster/{app}")
-    # The next two paths also get the suffix @blue or @green.
+    # The next two paths get the suffix @blue or @green.
     saved_sessions = AppPath("/var/lib/session-cluster-sessions/{app}")
     slot_runtime = AppPath("/run/session-cluster-{app}")
     # The state of the slots. roles/agent/slots/slot.py describes the files in this folder.

@@ -149,6 +149,8 @@ class _Files(Files):
     def link_target(self, path: str) -> str:
         return self._commands.output("readlink", path)
 
-    def link_targets(self, folder: str) -> list[str]:
-        options = ("-mindepth", "1", "-maxdepth", "1", "-printf", r"%l\0")
-        return as_text(self._commands.run("find", f"{folder}/", *options).output).split("\0")[:-1]
+    def link_targets(self, folder: str) -> dict[str, str]:
+        options = ("-mindepth", "1", "-maxdepth", "1", "-printf", r"%f\0%l\0")
+        found = self._commands.run("find", f"{folder}/", *options).output
+        words = as_text(found).split("\0")[:-1]
+        return dict(zip(words[::2], words[1::2], strict=True))

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
-from time import time
 
 from gevent.pool import Group
 
@@ -94,7 +93,7 @@ class Observer:
         return Site(
             servers,
             tuple(loaded),
-            int(time()),
+            int(self.run.host_time()),
             sessions_in_redis=in_redis,
             redis_room_kb=room,
             skips_redis=bool(cluster.every_redis) and not cluster.redis,
@@ -122,9 +121,8 @@ class Observer:
         )
 
     def _slot(self, member: Member, found: SlotFacts) -> Slot:
-        slot = slot_of(
-            member.name, self.facts(member), found, self._revision(member, found), time()
-        )
+        revision, now = self._revision(member, found), self.run.host_time()
+        slot = slot_of(member.name, self.facts(member), found, revision, now)
         if self._has_missed_rotation(member, found):
             # The JVM still passes its readiness check, which leaves Redis out.
             return replace(slot, listens=False, answers=False)
@@ -232,6 +230,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
             unsaveable=0
             if found.profile.in_redis or found.has_sessions_to_resume
             else found.unsaveable,
+            with_tokens=found.with_tokens,
             unchecked=found.unchecked,
             reason_to_stay=found.reason_to_stay,
             staying=found.staying,
@@ -275,9 +274,9 @@ def objections(settings: Settings, facts: HostFacts, profile: Profile) -> tuple[
         return f"{owners[settings.second_port]} uses port {settings.second_port}", ""
     if settings.restarts != "auto":
         return "", ""
-    if facts.state_file:
-        shared = f"two instances would share the app's files, such as {printable(facts.state_file)}"
-        return f"{shared} (move them to one of app_folders, or {SIDE_BY_SIDE_ADVICE})", ""
+    if facts.database_file:
+        shared = f"two instances would share the database file {printable(facts.database_file)}"
+        return f"{shared} (use a database server, or {SIDE_BY_SIDE_ADVICE})", ""
     available = facts.available_mb + draining.mb
     shortage = f"{{}} MB of memory are needed, and {available} MB are available"
     start = active.start_mb or min(active.mb, START_MB)

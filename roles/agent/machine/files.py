@@ -78,9 +78,9 @@ class Files:
             return os.readlink(path)
         return ""
 
-    def link_targets(self, folder: str) -> list[str]:
-        """Return where the links in a folder point."""
-        return [self.link_target(f"{folder}/{name}") for name in self.names(folder)]
+    def link_targets(self, folder: str) -> dict[str, str]:
+        """Return where the links in a folder point, by their names."""
+        return {name: self.link_target(f"{folder}/{name}") for name in self.names(folder)}
 
     def text(self, path: str) -> str:
         return as_text(self.read(path) or b"")

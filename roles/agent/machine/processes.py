@@ -2,9 +2,25 @@
 
 import os
 import re
+from collections.abc import Callable
 from contextlib import suppress
+from typing import NamedTuple
 
 from roles.agent.machine.files import Files
+
+# A query may run on the control machine, where os.O_APPEND can have another value.
+LINUX_APPEND = 0o2000
+
+
+class Descriptor(NamedTuple):
+    """An open file of a process. `path` is the path that the process sees."""
+
+    path: str
+    inode: int
+    reads: bool
+    writes: bool
+    appends: bool
+    is_locked: bool
 
 
 class Processes:
@@ -60,7 +76,14 @@ class Processes:
         return self._files.link_target(f"/proc/{process}/exe").endswith(" (deleted)")
 
     def open_files(self, process: int) -> list[str]:
-        return self._files.link_targets(f"/proc/{process}/fd")
+        return list(self._files.link_targets(f"/proc/{process}/fd").values())
+
+    def descriptors(self, process: int, is_wanted: Callable[[str], bool]) -> list[Descriptor]:
+        """Return how a process has opened the files whose paths `is_wanted` accepts."""
+        paths = self._files.link_targets(f"/proc/{process}/fd")
+        wanted = (number for number, path in paths.items() if is_wanted(path))
+        found = (self._descriptor(process, number, paths[number]) for number in wanted)
+        return [each for each in found if each]
 
     def send(self, process: int, signal: int) -> None:
         with suppress(ProcessLookupError):
@@ -80,6 +103,26 @@ class Processes:
         """Set oom_score_adj. The OOM killer prefers processes with a high score."""
         with suppress(OSError), open(f"/proc/{process}/oom_score_adj", "w") as file:
             file.write(str(score))
+
+    def _descriptor(self, process: int, number: str, path: str) -> Descriptor | None:
+        details = self._files.text(f"/proc/{process}/fdinfo/{number}")
+        octal_flags = re.search(r"^flags:\s*([0-7]+)", details, re.MULTILINE)
+        try:
+            status = self._files.status(f"/proc/{process}/fd/{number}")
+        except OSError:
+            # Even root may lack access to a file, for example on NFS.
+            status = None
+        if not (octal_flags and status):
+            return None
+        flags = int(octal_flags[1], 8)
+        return Descriptor(
+            path,
+            status.inode,
+            reads=not flags & os.O_WRONLY,
+            writes=bool(flags & (os.O_WRONLY | os.O_RDWR)),
+            appends=bool(flags & LINUX_APPEND),
+            is_locked="\nlock:" in details,
+        )
 
     def _statistics(self, process: int) -> list[str]:
         return self._files.text(f"/proc/{process}/stat").rpartition(")")[2].split()

@@ -69,6 +69,7 @@ from roles.agent.slots.revisions import (
     read_list,
     visible_names,
 )
+from roles.agent.slots.shared_files import shared_files
 from roles.agent.slots.slot import HostSlot, is_bypassed, is_suspended, read_slots, user_in
 
 # The library renames the first to the second before it loads the sessions.
@@ -236,6 +237,7 @@ def _running(
         is_bypassed=is_bypassed(files, slot),
         reason_to_keep_release=foreseen_reason(machine, slot, counts),
         unsaveable=counts.unsaveable,
+        with_tokens=counts.with_tokens,
         needs_inspection=counts.needs_inspection,
         is_vacant=is_vacant(machine, slot, counts),
         can_share=counts.can_share,
@@ -315,6 +317,7 @@ def _active(
     is_restarting = not process and machine.systemd.value(slot.unit, "ActiveState") == "activating"
     secrets = map(files.status, (layout.environment_file, layout.properties_file))
     may_set_up_redis = environment.value(CONFIGURE_ACTIONS[0]) != "none"
+    shared = shared_files(machine, layout, process, user_in(unit))
     return ActiveSlotFacts(
         release=basename(files.link_target(layout.current)) or None,
         fingerprint=installed_fingerprint(files, layout, unit_file) or None,
@@ -324,23 +327,14 @@ def _active(
         port=slot.record.port,
         running_user=user_in(unit),
         running_folders=tuple(re.findall(r"(?m)^RequiresMountsFor=(.+)", unit)),
-        log_file=_log_file(machine.processes.open_files(process), layout, user_in(unit)),
+        database_file=shared.database,
+        log_file=shared.log,
         answered=status,
         actuator=environment.note(ACTUATOR) or None,
         profile=environment.profile,
         sessions_in_memory=None if jvm.hides_sessions else jvm.sessions,
         sets_up_redis=bool(redis_places(environment)) and may_set_up_redis,
     )
-
-
-def _log_file(opened: Sequence[str], layout: Layout, user: str) -> str:
-    """Return an open file that a second JVM would write to as well, whether a log or data."""
-    if user in ("", layout.app_name):
-        app_folders = (f"{layout.app_logs}/", f"{layout.app_state}/")
-        logs = [path for path in opened if path.startswith(app_folders)]
-    else:
-        logs = [path for path in opened if path.endswith(".log") and not path.startswith("/tmp/")]
-    return re.sub(r"[\x00-\x1f]", "?", logs[0]) if logs else ""
 
 
 def _revision_facts(files: Files, layout: Layout) -> RevisionFacts:

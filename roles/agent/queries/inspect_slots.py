@@ -22,6 +22,7 @@ class SlotInspection(NamedTuple):
     unchecked: int = 0
     reason_to_stay: str = ""
     redis_fit: RedisFit = RedisFit()
+    with_tokens: int = 0
 
 
 class Inspections(NamedTuple):
@@ -38,6 +39,8 @@ def main(machine: Machine, layout: Layout, destination: TargetProfile) -> Inspec
         else:
             counts = inspect_sessions(machine, slot)
             fit = RedisFit(kilobytes=counts.kilobytes)
-        return SlotInspection(counts.unsaveable, counts.unchecked, counts.reason_to_stay, fit)
+        return SlotInspection(
+            counts.unsaveable, counts.unchecked, counts.reason_to_stay, fit, counts.with_tokens
+        )
 
     return Inspections(*map(inspect, read_slots(machine.files, layout)))

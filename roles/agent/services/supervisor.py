@@ -1,8 +1,8 @@
 """The supervisor service, which checks an app server's two slots (JVM instances) every second.
 
 The service stops or restarts a slot that has finished draining. If a deploy dies while it is
-restarting a slot, the service rolls that slot back. The service also restarts hung JVMs, and closes
-connections to an unreachable Redis host.
+restarting a slot, the service rolls that slot back. The service also restarts hung JVMs, closes
+connections to an unreachable Redis host, and deletes old temporary files.
 """
 
 from threading import Thread
@@ -18,8 +18,11 @@ from roles.agent.slots.readiness import Readiness
 from roles.agent.slots.redis_connections import RedisConnections
 from roles.agent.slots.slot import read_slot, read_slots
 from roles.agent.slots.supervising import Supervisor
+from roles.agent.slots.temporary_files import clean_temporary_files
 
 LOOK_SECONDS = 1
+# A JVM in a crash loop can leave many megabytes a minute.
+CLEANING_SECONDS = 300
 
 
 class SupervisorSettings(NamedTuple):
@@ -35,8 +38,9 @@ class SupervisorSettings(NamedTuple):
 
 def main(machine: Machine, layout: Layout, checks: Readiness, settings: SupervisorSettings) -> None:
     connections = RedisConnections(machine, layout, settings.follower_unit_file)
-    # Use a thread, because restarting a slot blocks the loop below.
+    # Use threads, because restarting a slot blocks the loop below.
     Thread(target=_watch_connections, args=(machine, connections), daemon=True).start()
+    Thread(target=_keep_cleaning, args=(machine, layout), daemon=True).start()
     # The kit's own requests come from loopback, and must not keep a draining slot alive.
     traffic = Traffic(machine.clock, counts_loopback=False)
     supervisor = Supervisor(machine, checks, settings.session_seconds, traffic.idle_seconds)
@@ -58,6 +62,15 @@ def _watch_connections(machine: Machine, connections: RedisConnections) -> None:
     while True:
         connections.look()
         machine.clock.sleep(LOOK_SECONDS)
+
+
+def _keep_cleaning(machine: Machine, layout: Layout) -> None:
+    while True:
+        try:
+            clean_temporary_files(machine, layout)
+        except OSError as error:
+            machine.say(f"could not clean the temporary files: {error}")
+        machine.clock.sleep(CLEANING_SECONDS)
 
 
 def supervise_slots(supervisor: Supervisor, layout: Layout, has_work: bool) -> bool:

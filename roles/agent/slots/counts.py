@@ -54,6 +54,8 @@ class Counts(NamedTuple):
     kilobytes: int = 0
     # True if the JVM can send its sessions to a slot that stores them in Redis (into_redis.py).
     can_give: bool = False
+    # At most this many sessions have OAuth2 tokens in the JVM's memory, which no restart keeps.
+    with_tokens: int = 0
 
     @property
     def real(self) -> int | None:
@@ -89,6 +91,8 @@ def count_sessions(machine: Machine, slot: HostSlot) -> Counts:
         can_share=found("handover") == HANDOVER_VERSION,
         needs_inspection=saves,
         can_give=found("gives") == 1,
+        # Tokens are the only reason to stay that a report has. An inspection counts them.
+        with_tokens=(counts.real or 0) if counts.reason_to_stay else 0,
     )
 
 

@@ -86,6 +86,8 @@ class SlotFacts:
     # means unknown.
     sessions: int | None = None
     unsaveable: int | None = None
+    # How many of them may have OAuth2 tokens in the JVM's memory, which a restart loses.
+    with_tokens: int = 0
     # Whether a `sticky` JVM has its sessions in a store of its own, as with Spring Session JDBC.
     stores_outside: bool = False
     # Whether the app may keep sessions elsewhere than in Tomcat. `sessions` is then 0 or None.
@@ -207,8 +209,9 @@ class ActiveSlotFacts:
     running_user: str = ""
     # The app_folders and adopt_folders of the active slot.
     running_folders: tuple[str, ...] = ()
-    # The path of one log or data file that the JVM has open, or "". A second JVM would write to the
-    # same file, so a deploy then avoids running both slots side by side.
+    # A file of an embedded database, or another that the JVM holds as a database would; or "".
+    database_file: str = ""
+    # A log file that the JVM has open, and that a second JVM would write and rotate too; or "".
     log_file: str = ""
     # The HTTP status of the readiness check; 0 if there was no response.
     answered: int | None = None

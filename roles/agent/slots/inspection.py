@@ -74,6 +74,7 @@ def _with_answer(counts: Counts, answer: str) -> Counts:
         unchecked=found.get("unchecked", counts.real or 0),
         kilobytes=found.get("kilobytes", 0),
         reason_to_stay=counts.reason_to_stay or reason,
+        with_tokens=min(counts.with_tokens, found.get("tokens", counts.with_tokens)),
     )
 
 

@@ -38,7 +38,8 @@ def install_slot(files: Files, slot: HostSlot, must_load: int = 0) -> None:
         _install_settings(files, slot, slot.environment, slot.properties)
     _mark_if_inactive(files, slot)
     install_variables(files, slot, must_load)
-    _install_unit(files, slot, release)
+    files.write(slot.unit_file, files.text(f"{slot.files}/unit"), 0o644)
+    install_drop_ins(files, slot)
     _install_app_files(files, slot)
 
 
@@ -113,9 +114,10 @@ def _install_settings(files: Files, slot: HostSlot, environment: str, properties
     files.write(properties, files.text(f"{slot.files}/properties"), 0o640, slot.layout.app_name)
 
 
-def _install_unit(files: Files, slot: HostSlot, release: str) -> None:
+def install_drop_ins(files: Files, slot: HostSlot) -> None:
+    """Write the systemd options that the kit adds to the unit of the slot's revision."""
     layout, unit = slot.layout, files.text(f"{slot.files}/unit")
-    files.write(slot.unit_file, unit, 0o644)
+    release = files.line(f"{slot.files}/release")
     files.make_folder(f"{slot.unit_file}.d")
     corrections = unit_corrections(unit, layout.current, f"{layout.releases}/{release}")
     options = [f"SyslogIdentifier={slot.name}/{release}", *corrections]
@@ -130,15 +132,27 @@ def _install_unit(files: Files, slot: HostSlot, release: str) -> None:
     # Other members of that user's group, such as nginx, could otherwise read saved sessions.
     is_shared_group = user_in(unit) not in ("", layout.app_name)
     modes = ["StateDirectoryMode=0700", "CacheDirectoryMode=0700"] if is_shared_group else []
-    mounts += archive_mounts(files, slot)
+    mounts += [*_temporary_mounts(temporary_folder_of(files, slot)), *archive_mounts(files, slot)]
     _write_drop_in(files, f"{slot.unit_file}.d/10-mounts.conf", mounts + modes)
 
 
+def temporary_folder_of(files: Files, slot: HostSlot) -> str:
+    user = user_in(files.text(f"{slot.files}/unit"))
+    return slot.layout.temporary_folder(user or slot.layout.app_name)
+
+
+def _temporary_mounts(folder: str) -> list[str]:
+    """Give both slots the same /tmp, because a session that moves may name a file there."""
+    return [
+        f"CacheDirectory={folder.removeprefix('/var/cache/')}",
+        f"BindPaths={folder}:/tmp {folder}:/var/tmp",
+        # This unsets the variable only if it has that value, so the app's own value stays.
+        f"UnsetEnvironment=CACHE_DIRECTORY={folder}",
+    ]
+
+
 def _write_drop_in(files: Files, path: str, options: list[str]) -> None:
-    if options:
-        files.write(path, "\n".join(["[Service]", *options, ""]), 0o644)
-    else:
-        files.remove(path)
+    files.write(path, "\n".join(["[Service]", *options, ""]), 0o644)
 
 
 def _install_app_files(files: Files, slot: HostSlot) -> None:

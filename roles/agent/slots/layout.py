@@ -18,6 +18,7 @@ class Layout(NamedTuple):
     app_files_folder: str
     app_state: str
     app_logs: str
+    app_temporary: str
     slot_runtime: str
     saved_sessions: str
     loader_jar: str
@@ -25,6 +26,14 @@ class Layout(NamedTuple):
     unit_file: str
     supervisor_unit: str
     archive_unit: str
+
+    def temporary_folder(self, user: str) -> str:
+        """The folder that the slots mount as /tmp.
+
+        Each user has its own, because a start makes the slot's user the owner of all files in it.
+        After a change of app_user, the draining JVM would lose its files.
+        """
+        return f"{self.app_temporary}@{user}"
 
     @property
     def active_link(self) -> str:

@@ -12,9 +12,14 @@ from roles.agent.earlier_formats.single_unit import has_earlier_format, runs_hea
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.slots.candidate import decoded_files
-from roles.agent.slots.installing import install_slot, install_variables
+from roles.agent.slots.installing import (
+    install_drop_ins,
+    install_slot,
+    install_variables,
+    temporary_folder_of,
+)
 from roles.agent.slots.layout import Layout
-from roles.agent.slots.slot import is_suspended, read_slots
+from roles.agent.slots.slot import HostSlot, is_suspended, read_slots
 
 
 class Shared(NamedTuple):
@@ -47,15 +52,28 @@ def main(machine: Machine, layout: Layout, shared: Shared) -> None:
     if not is_checked:
         files.write(instances[-1].slot.runtime(".sum"), "unknown\n", 0o644)
     # Previous kit versions pointed a slot's environment variables at /etc/APP/slot.properties,
-    # which is deleted below. Rewrite the variables first, so that the slot can still start after a
-    # crash or a reboot.
+    # which is deleted below, and mounted /tmp in a drop-in that has just been replaced. Rewrite the
+    # slot's own files, so that it can still start after a crash or a reboot.
     for slot in read_slots(files, layout):
         if slot.state != "empty" and not is_suspended(files, slot):
             install_variables(files, slot)
+            install_drop_ins(files, slot)
+        if slot.state == "active":
+            _share_temporary_files(files, slot)
     files.remove(*shared.earlier_shared_paths.split())
     machine.systemd.enable(layout.unit)
     machine.systemd.require_start(layout.unit)
     machine.systemd.restart(layout.supervisor_unit, wait=False)
+
+
+def _share_temporary_files(files: Files, slot: HostSlot) -> None:
+    """Turn the /tmp that a previous kit version gave this slot alone into that of both slots.
+
+    The running JVM's mount follows the rename.
+    """
+    own, shared = f"{slot.layout.app_temporary}@{slot.name}", temporary_folder_of(files, slot)
+    if files.is_folder(own) and not files.exists(shared):
+        files.move(own, shared)
 
 
 def _install(files: Files, layout: Layout, texts: str) -> None:

@@ -91,7 +91,10 @@ def _visitor_impact(cluster: Cluster, facts: HostFacts, role: str) -> str | None
     if role == "app" and (in_memory or len(cluster.app) == 1):
         seconds = cluster.settings.readiness_timeout
         wait = f"its requests wait, and get 503 after {seconds} s (readiness_timeout)"
-        lost = [slot.sessions if slot.unsaveable is None else slot.unsaveable for slot in in_memory]
+        lost = [
+            slot.sessions if slot.unsaveable is None else max(slot.unsaveable, slot.with_tokens)
+            for slot in in_memory
+        ]
         is_unknown = None in lost or any(s.unchecked or s.needs_inspection for s in in_memory)
         count = "an unknown number" if is_unknown else sum(filter(None, lost))
         return f"{wait}; sessions that can't be saved: {count}"

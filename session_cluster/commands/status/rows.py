@@ -120,7 +120,7 @@ def status_rows(cluster: Cluster, found: Found) -> list[StatusRow]:
         if role == "lb":
             row = _lb_row(member, facts, cluster, ip_drift, now)
         elif role == "app":
-            row = _app_row(member, facts, lbs, now)
+            row = _app_row(member, facts, lbs)
         else:
             row = _redis_row(member, facts, now)
         drift = role_health(cluster, member, role, facts).drift
@@ -168,7 +168,7 @@ def _lb_row(
     )
 
 
-def _end_of_linger(facts: HostFacts, now: datetime) -> tuple[str | None, str | None]:
+def _end_of_linger(facts: HostFacts) -> tuple[str | None, str | None]:
     """Return when the previous release stops, or else why it stays. Both are None if it is gone."""
     slot = facts.slot("draining")
     has_visitors = not (slot.is_shared or slot.is_bypassed)
@@ -176,14 +176,12 @@ def _end_of_linger(facts: HostFacts, now: datetime) -> tuple[str | None, str | N
         return None, None
     if slot.reason_to_keep_release:
         return None, slot.reason_to_keep_release
-    if slot.is_suspended or (now.timestamp() <= slot.until + LATEST_RESTART and not slot.is_past):
+    if slot.is_suspended or (facts.host_time() <= slot.until + LATEST_RESTART and not slot.is_past):
         return datetime.fromtimestamp(slot.until, UTC).isoformat(), None
     return None, RESTART_FAILED if slot.is_past else RESTART_MISSED
 
 
-def _app_row(
-    member: Member, facts: HostFacts, lbs: Sequence[HostFacts], now: datetime
-) -> StatusRow:
+def _app_row(member: Member, facts: HostFacts, lbs: Sequence[HostFacts]) -> StatusRow:
     health = "ready" if facts.ready else "not ready"
     if facts.answered and not facts.ready:
         health = f"not ready ({facts.answered})"
@@ -192,7 +190,7 @@ def _app_row(
     upstream_entry = FoundServer(f"{member.url_address}:{facts.port}", down=False)
     is_in_rotation = all(upstream_entry in lb.upstream for lb in lbs if lb.upstream)
     draining = facts.slot("draining")
-    until, reason_to_stay = _end_of_linger(facts, now)
+    until, reason_to_stay = _end_of_linger(facts)
     return StatusRow(
         member.name,
         "app",

@@ -86,7 +86,7 @@ def updated(future: Projection, slot: Slot) -> Slot:
     new = replace(
         new,
         abilities=of_memory if profile.saves_sessions else of_redis,
-        sessions=replace(slot.sessions, reason_to_stay="", are_on_disk=False),
+        sessions=replace(slot.sessions, reason_to_stay="", with_tokens=0, are_on_disk=False),
         prefixes=slot.prefixes if keeps_prefixes else "",
         is_vacant=False,
         unwatched_since=0,

@@ -80,6 +80,7 @@ class Sessions:
     are_on_disk: bool = False
     are_outside: bool = False
     are_hidden: bool = False
+    with_tokens: int = 0
 
 
 @dataclass(frozen=True)
@@ -178,7 +179,10 @@ class Slot:
             return max(self.sessions.unmovable, self.sessions.unsaveable or 0)
         is_saved = self.profile.saves_sessions and next_profile.saves_sessions
         unsaveable = self.sessions.unsaveable
-        return unsaveable if is_saved and unsaveable is not None else self.sessions.count
+        if not is_saved or unsaveable is None:
+            return self.sessions.count
+        # A session that comes back without its OAuth2 tokens counts as lost.
+        return max(unsaveable, self.sessions.with_tokens)
 
 
 def keys_of(slots: Iterable[Slot]) -> set[str]:

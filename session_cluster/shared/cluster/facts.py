@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from time import time
 from urllib.parse import unquote
 
 from roles.agent.facts import ReportedFacts, facts_in
@@ -25,6 +26,10 @@ from session_cluster.shared.cluster.cluster import Cluster
 
 def _path(values: Sequence[str]) -> str:
     return unquote("".join(values[:1]), errors="surrogateescape")
+
+
+def _clock_offset(values: Sequence[str]) -> float:
+    return float(values[0]) - time() if values else 0.0
 
 
 @dataclass(frozen=True)
@@ -68,6 +73,8 @@ class HostFacts(
     # The Unix time at which a load balancer last loaded its nginx configuration, by that host's
     # clock.
     last_cutover: int = number(0)
+    # By how many seconds the host's clock is ahead of the control machine's.
+    clock_offset: float = fact(_clock_offset, "host_time")
     past_runs: tuple[PastRun, ...] = all_of("past_run", _past_run)
     # The HTTP status of each of the site's start pages, such as /. A deploy records the statuses on
     # the load balancer, so that later checks can detect a change (see
@@ -92,6 +99,10 @@ class HostFacts(
     # A deploy prints a notice when the kit overrides one of the app's Spring properties. This field
     # has a checksum for each printed notice, so that later deploys don't repeat the notice.
     named_overrides: tuple[str, ...] = all_of("named_override")
+
+    def host_time(self) -> float:
+        """Return the current Unix time by the host's clock."""
+        return time() + self.clock_offset
 
     @property
     def makes_backups(self) -> bool:

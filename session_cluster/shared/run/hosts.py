@@ -6,7 +6,7 @@ and executes them in a later stage. The facts are read afresh in each stage.
 
 from collections.abc import Hashable, Iterable
 from functools import cache
-from time import monotonic
+from time import monotonic, time
 
 from gevent import Greenlet, spawn
 from pyinfra.api import Inventory
@@ -95,6 +95,13 @@ class ClusterHosts(Hosts):
         if isinstance(found, UnreadableError):
             raise found
         return found
+
+    def host_time(self) -> float:
+        """Return the time by the hosts' clocks, which decide when `linger` ends.
+
+        The hosts synchronize their clocks, but the control machine's may be wrong.
+        """
+        return next((self.facts(each).host_time() for each in self.cluster.app), time())
 
     def require_root(self, member: Member) -> None:
         if reason := not_root(self.facts(member)):

@@ -102,6 +102,9 @@ class Kernel:
     def open_files(self, process):
         return []
 
+    def descriptors(self, process, is_wanted):
+        return []
+
     def set_oom_score(self, process, score):
         for jvm in self._systemd.jvms():
             if jvm.process == process:

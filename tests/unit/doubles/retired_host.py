@@ -88,6 +88,7 @@ class RetiredHost:
         self.write(f"{paths.state}/history")
         self.write(f"{paths.app_state}/data")
         self.write(f"{paths.app_temporary}/upload")
+        self.write(f"{paths.layout.temporary_folder(paths.app_name)}/upload")
         self.write(paths.audit_log)
         (self.folder / "active" / paths.unit).touch()
 

@@ -15,7 +15,7 @@ RESTART_SECONDS = 5
 
 @cache
 def _options(layout, name):
-    variables = {**layout._asdict(), "app_state": "/unused", "app_temporary": "/unused"}
+    variables = {**layout._asdict(), "app_state": "/unused"}
     text = render("app/systemd/system/app@.service.d/00-slot.conf.j2", **variables)
     options, joined = {}, text.replace("\\\n", "").replace("%i", name)
     for key, value in re.findall(r"^(\w+)=(.+)", joined, re.MULTILINE):

@@ -47,12 +47,12 @@ remove_app() {
     for slot in blue green; do
         rm -rf "${unit_file%.service}@$slot.service" "${unit_file%.service}@$slot.service.d" \
             "$configuration/$slot.env" "$configuration/$slot.yml" "$configuration/$slot-slot.env" \
-            "$configuration/$slot.files" "$saved_sessions@$slot" "$app_temporary@$slot"
+            "$configuration/$slot.files" "$saved_sessions@$slot"
     done
     systemctl daemon-reload
     systemctl reset-failed "$unit" 2>/dev/null || true
     # Delete the releases too, because a JAR may contain passwords.
-    rm -rf "$releases" "$current" "$current.new" "$home"/.upload* "$app_temporary"
+    rm -rf "$releases" "$current" "$current.new" "$home"/.upload* "$app_temporary" "$app_temporary"@*
     for kept in healthy healthy.new revisions history rolled-back previous before moved started-from \
         old-instance starting site accepted; do
         rm -rf "${state:?}/$kept"

@@ -116,3 +116,5 @@ print_sockets "$lists_all_sockets"
 # roles/agent/health/judging.py computes the host's health from the checks' output and from the facts above.
 for role in $health_of; do "print_${role}_health" & done
 wait
+# This comes last, because the control machine compares it with its own time when the script has ended.
+date '+host_time %s.%N'

@@ -22,7 +22,6 @@ RUNNING = {
     "WorkingDirectory",
     "Environment",
     *(f"{kind}Directory{mode}" for kind in ("State", "Logs", "Cache") for mode in ("", "Mode")),
-    "ExecStartPre",
     "ExecStart",
     "SuccessExitStatus",
     "Restart",
@@ -73,9 +72,9 @@ def test_app_has_own_folders_and_runs_in_its_state_folder() -> None:
     assert {service[f"{kind}DirectoryMode"] for kind in ("State", "Logs", "Cache")} == {"0750"}
 
 
-def test_tmp_is_emptied_before_start() -> None:
+def test_start_keeps_the_temporary_files() -> None:
     service = unit(app_name="site")["Service"]
-    assert service["ExecStartPre"] == "-/usr/bin/find /tmp -mindepth 1 -delete"
+    assert "ExecStartPre" not in service
     # PrivateTmp would mount another /tmp, and one of the two would hide the other.
     assert "PrivateTmp" not in service
 
