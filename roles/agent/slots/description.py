@@ -40,12 +40,12 @@ class Description(NamedTuple):
     locations: list[str]
 
 
-def _text(files: Files, slot: HostSlot) -> str:
+def description_text(files: Files, slot: HostSlot) -> str:
     return as_text(files.read_untrusted(slot.runtime("/app"), MOST_BYTES))
 
 
 def _lines(files: Files, slot: HostSlot) -> list[tuple[str, str]]:
-    return re.findall(r"^([a-z]+) ([\w -~]+)\n", _text(files, slot), re.MULTILINE)
+    return re.findall(r"^([a-z]+) ([\w -~]+)\n", description_text(files, slot), re.MULTILINE)
 
 
 def has_library(files: Files, slot: HostSlot) -> bool:
@@ -59,12 +59,12 @@ def broken_hooks_in(description: str) -> list[str]:
 
 
 def broken_hooks(files: Files, slot: HostSlot) -> list[str]:
-    return broken_hooks_in(_text(files, slot))
+    return broken_hooks_in(description_text(files, slot))
 
 
 def read_faults(files: Files, slot: HostSlot) -> list[str]:
     """Return why the JVM has failed to read sessions in Redis, such as "shop.Cart:-42"."""
-    return re.findall(r"^unreadable ([\w.$:-]+)\n", _text(files, slot), re.MULTILINE | re.ASCII)
+    return re.findall(r"^unreadable ([\w.$:-]+)\n", description_text(files, slot), re.MULTILINE | re.ASCII)
 
 
 def follows_orders(files: Files, slot: HostSlot) -> bool:

@@ -9,6 +9,7 @@ import java.util.function.Predicate;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 import sessioncluster.library.slot.Description;
+import sessioncluster.library.support.Tasks;
 
 /** Finds an app's web server, session store, Actuator and migrations among its beans. */
 final class ComponentFinder {
@@ -28,6 +29,7 @@ final class ComponentFinder {
 
     private final Description description;
     private final Environment environment;
+    private final PropertyFinder properties;
     /** The parts of Actuator's path that come from beans, which are created in any order. Null until then. */
     private String actuatorBase;
     private String jerseyPrefix;
@@ -35,22 +37,26 @@ final class ComponentFinder {
     ComponentFinder(Description description, Environment environment) {
         this.description = description;
         this.environment = environment;
+        properties = new PropertyFinder(description, environment);
     }
 
-    void recordServerName(Object server) {
+    void meetWebServer(Object server) {
         for (Class<?> type = server.getClass(); type != null; type = type.getSuperclass()) {
             SERVERS.stream().filter(type.getSimpleName()::startsWith).findAny().ifPresent(description::setServer);
         }
+        Tasks.attempt(Description.TASK, properties::meetWebServer);
     }
 
     void meet(Object bean) {
+        properties.meet(bean);
         if (isStore.test(bean)) {
             description.setStore(ClassUtils.getUserClass(bean).getSimpleName());
+            properties.meetSpringSession();
         } else if (isActuator.test(bean)) {
-            actuatorBase = (String) call(bean, "getBasePath");
+            actuatorBase = PropertyFinder.normalized((String) call(bean, "getBasePath"));
             recordActuator();
         } else if (isJerseyPath.test(bean) && !hasSpringMvc()) {
-            jerseyPrefix = normalized((String) call(bean, "getPrefix"));
+            jerseyPrefix = PropertyFinder.normalized((String) call(bean, "getPrefix"));
             recordActuator();
         } else if (isFlyway.test(bean)) {
             for (Object location : (Object[]) call(call(bean, "getConfiguration"), "getLocations")) {
@@ -71,26 +77,12 @@ final class ComponentFinder {
         String configured = environment.getProperty("management.server.port", "").strip();
         String port = configured.isEmpty() ? appPort : configured;
         if (actuatorBase != null && !port.startsWith("-")) {
-            String prefix = port.equals(appPort) ? sitePrefix() : path("management.server.base-path");
+            String prefix = port.equals(appPort) ? sitePrefix() : properties.path("management.server.base-path");
             description.setActuator(":" + port + prefix + actuatorBase);
         }
     }
 
-    /** Each web framework ignores the others' properties, which an app may set all the same. */
     private String sitePrefix() {
-        if (!isA("org.springframework.web.context.ConfigurableWebEnvironment").test(environment)) {
-            return path("spring.webflux.base-path");
-        }
-        String servlet = jerseyPrefix == null ? path("spring.mvc.servlet.path") : jerseyPrefix;
-        return path("server.servlet.context-path") + servlet;
-    }
-
-    private String path(String property) {
-        return normalized(environment.getProperty(property, ""));
-    }
-
-    /** Returns a path with a leading slash and no trailing one, or "" for the root. */
-    private static String normalized(String path) {
-        return ("/" + path.strip().replaceAll("^/", "")).replaceAll("/$", "");
+        return properties.contextPath() + (jerseyPrefix == null ? properties.servletPath() : jerseyPrefix);
     }
 }

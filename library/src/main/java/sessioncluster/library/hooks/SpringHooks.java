@@ -156,7 +156,7 @@ public final class SpringHooks implements BeanPostProcessor, ApplicationListener
 
     private void inspectWebServer(Object server) {
         hasWebServer = true;
-        components.recordServerName(server);
+        components.meetWebServer(server);
         if (!jvm.claimWebServer()) {
             slot.report.hide("the app has several web servers");
         } else if (!isTomcat.test(server)) {

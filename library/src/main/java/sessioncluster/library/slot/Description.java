@@ -2,15 +2,17 @@ package sessioncluster.library.slot;
 
 import java.nio.file.Path;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import sessioncluster.library.support.Tasks;
 import sessioncluster.library.support.TextFiles;
 
 /**
- * Writes the file that tells the kit which web server, session store and other components the app uses, and whether the
- * app is ready. library/README.md describes the file's lines.
+ * Writes the file that tells the kit which web server, session store, other components and properties the app has, and
+ * whether the app is ready. library/README.md describes the file's lines.
  */
 public final class Description {
 
@@ -22,6 +24,7 @@ public final class Description {
 
     private final Optional<Path> file;
     private final Set<String> locations = new LinkedHashSet<>();
+    private final Map<String, String> properties = new LinkedHashMap<>();
     private final Set<String> flags = new LinkedHashSet<>();
     private final Set<String> unreadable = new LinkedHashSet<>();
     private final Set<Hook> broken = EnumSet.noneOf(Hook.class);
@@ -70,6 +73,11 @@ public final class Description {
 
     public synchronized void setCookieScope(String attributes) {
         cookieScope = attributes;
+        write();
+    }
+
+    public synchronized void setProperty(String key, String value) {
+        properties.put(key, value);
         write();
     }
 
@@ -124,6 +132,7 @@ public final class Description {
         flags.forEach(name -> add(lines, name, "1"));
         broken.forEach(hook -> add(lines, "broken", hook.code()));
         add(lines, "actuator", actuator);
+        properties.forEach((key, value) -> add(lines, key, value));
         locations.forEach(location -> add(lines, "migrations", location));
         unreadable.forEach(fault -> add(lines, "unreadable", fault));
         file.ifPresent(path -> Tasks.attempt(TASK, () -> TextFiles.replace(path, lines.toString())));
