@@ -2,6 +2,7 @@ package kit.counter;
 
 import java.time.Duration;
 import java.util.concurrent.ScheduledFuture;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
@@ -12,9 +13,12 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
 import org.springframework.stereotype.Component;
+import org.springframework.util.Assert;
 import reactor.core.publisher.Mono;
 
 /** Scheduled jobs for the counter app. Each run prints its job's name, its start and its end. */
@@ -39,7 +43,21 @@ class Jobs {
         return type.getDeclaredConstructor().newInstance();
     }
 
-    /** A common recipe for cancelling the jobs of a bean relies on the class of the task. */
+    @Component
+    static class InCode implements SchedulingConfigurer, Runnable {
+        @Override
+        public void configureTasks(ScheduledTaskRegistrar registrar) {
+            // Apps that cancel jobs read private fields through the registrar's class.
+            Assert.state(registrar.getClass() == ScheduledTaskRegistrar.class, "The registrar is not Spring's");
+            registrar.addFixedDelayTask(this, 3_600_000);
+        }
+
+        @Override
+        public void run() {
+        }
+    }
+
+    /** A common recipe for cancelling the jobs of a bean relies on the class of the task, which Spring 6.2 wraps. */
     static class Casting extends ThreadPoolTaskScheduler {
         Casting() {
             setPoolSize(3);
@@ -47,7 +65,9 @@ class Jobs {
 
         @Override
         public ScheduledFuture<?> schedule(Runnable task, Trigger trigger) {
-            return super.schedule((ScheduledMethodRunnable) task, trigger);
+            Object inner = task instanceof ScheduledMethodRunnable ? task : new DirectFieldAccessor(task).getPropertyValue("runnable");
+            Assert.notNull(((ScheduledMethodRunnable) inner).getTarget(), "The task has no bean");
+            return super.schedule(task, trigger);
         }
     }
 

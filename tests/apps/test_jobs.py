@@ -1,5 +1,6 @@
 """The two JVMs of a server share the app's scheduled jobs."""
 
+import re
 from time import time
 
 import pytest
@@ -65,7 +66,8 @@ def test_release_and_rollback_run_no_job_twice(tmp_path, boot, options, jobs):
         server.marker(NEW_ID, "unchecked").unlink()
         server.activate(NEW_ID, OLD_ID)
         server.activate(OLD_ID, NEW_ID)
-        assert "broken" not in site.description()
+        problems = re.findall("^(?:broken|unlocked) .*", site.description(), re.MULTILINE)
+        assert problems == ["unlocked kit.counter.Jobs$InCode"]
     for job in jobs:
         assert not overlaps(server.runs(OLD_ID, job), server.runs(NEW_ID, job)), job
     for job in ("cron", "renamed"):

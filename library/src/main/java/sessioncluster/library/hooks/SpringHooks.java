@@ -17,7 +17,6 @@ import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.util.ClassUtils;
-import sessioncluster.library.jobs.JobRegistrar;
 import sessioncluster.library.redis.RepositoryCalls;
 import sessioncluster.library.redis.RepositoryProxy;
 import sessioncluster.library.slot.AppProperties;
@@ -83,7 +82,7 @@ public final class SpringHooks implements BeanPostProcessor, ApplicationListener
             recordFrameworkCookie(() -> CookieSettings.ofWebFlux(bean));
             hasNoWebFluxSessions = ask(() -> OtherStores.ofWebFlux(bean));
         } else if (bean instanceof ScheduledAnnotationBeanPostProcessor && slot.hasSharedFolder()) {
-            slot.install(Hook.JOBS, () -> JobRegistrar.addTo(bean, jvm.jobs, context));
+            slot.install(Hook.JOBS, () -> jvm.jobs.addTo(bean, context));
         } else if (isShiro.test(bean)) {
             slot.attempt("ask Shiro where its sessions are", () -> inspectShiro(bean));
         } else {

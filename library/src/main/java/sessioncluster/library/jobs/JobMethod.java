@@ -1,74 +1,120 @@
 package sessioncluster.library.jobs;
 
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.MergedAnnotations;
-import org.springframework.scheduling.annotation.Scheduled;
-import org.springframework.scheduling.annotation.Schedules;
+import org.springframework.scheduling.config.Task;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 import sessioncluster.library.support.Types;
 
-/** A @Scheduled method, and the task through which Spring calls it. */
+/** A scheduled method, and the Runnable through which a task calls it. */
 final class JobMethod {
 
-    // Spring 6.2 and later wrap each task in this class.
-    private static final String TRACKING = "org.springframework.scheduling.config.Task$OutcomeTrackingRunnable";
-    // The task for a method that returns a Publisher, or a suspending function in Kotlin.
+    private static final String FIELD = "runnable";
+    // The Runnable for a method that returns a Publisher, or a suspending function in Kotlin.
     private static final String REACTIVE =
             "org.springframework.scheduling.annotation.ScheduledAnnotationReactiveSupport$SubscribingRunnable";
     private static final String SHEDLOCK = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock";
+    private static final String SHEDLOCK_ADVISOR = "proxyScheduledLockAopBeanPostProcessor";
+    // An app's own Runnables may refer to each other in a circle.
+    private static final int MOST_WRAPPERS = 5;
 
     // The class and the method, which identify the job in both JVMs.
     final String name;
-    final Runnable task;
+    // Spring's object that has the Runnable in its field, the Runnable, and what is left of it without any wrappers.
+    private final Object holder;
+    private final Runnable wrapped;
+    private final Runnable call;
     private final Object target;
     private final Method method;
 
-    private JobMethod(String name, Runnable task, Object target, Method method) {
-        this.name = name;
-        this.task = task;
-        this.target = target;
-        this.method = method;
+    private JobMethod(Task task, Runnable call) throws NoSuchMethodException {
+        Object outermost = Types.field(task, FIELD);
+        // From Spring 6.2 on, an inner class of Task records the outcome, and apps look inside it.
+        holder = outermost.getClass().getEnclosingClass() == Task.class ? outermost : task;
+        wrapped = (Runnable) Types.field(holder, FIELD);
+        this.call = call;
+        name = isReactive(call) ? reactiveName(call) : call.toString();
+        target = isReactive(call) ? call : ((ScheduledMethodRunnable) call).getTarget();
+        method = isReactive(call) ? Runnable.class.getMethod("run") : ((ScheduledMethodRunnable) call).getMethod();
     }
 
-    /** Returns the @Scheduled method that a task calls, if any. Tasks that the app registers in code have none. */
-    static Optional<JobMethod> in(Runnable task) throws NoSuchMethodException {
-        Object inner = task.getClass().getName().equals(TRACKING) ? Types.field(task, "runnable") : task;
-        if (inner.getClass().getName().equals(REACTIVE)) {
-            return Optional.of(new JobMethod(inner.toString(), task, inner, Runnable.class.getMethod("run")));
-        }
-        if (!(inner instanceof ScheduledMethodRunnable)) {
+    /** Returns the method that a task calls. A task that the app has written in code has none. */
+    static Optional<JobMethod> in(Task task) throws NoSuchMethodException {
+        Optional<Runnable> call = unwrap(task.getRunnable(), MOST_WRAPPERS);
+        return call.isPresent() ? Optional.of(new JobMethod(task, call.get())) : Optional.empty();
+    }
+
+    /** Looks through wrappers of any class, such as a monitoring agent's, by following their fields. */
+    private static Optional<Runnable> unwrap(Object value, int depth) {
+        if (!(value instanceof Runnable) || depth < 0) {
             return Optional.empty();
         }
-        ScheduledMethodRunnable call = (ScheduledMethodRunnable) inner;
-        return Optional.of(new JobMethod(call.toString(), task, call.getTarget(), call.getMethod()))
-                .filter(each -> each.has(Scheduled.class.getName()) || each.has(Schedules.class.getName()));
+        if (value instanceof ScheduledMethodRunnable || isReactive(value)) {
+            return Optional.of((Runnable) value);
+        }
+        List<Object> contents = new ArrayList<>();
+        ReflectionUtils.doWithFields(value.getClass(), field -> contents.add(field.get(value)),
+                field -> !Modifier.isStatic(field.getModifiers()) && field.trySetAccessible());
+        return contents.stream().flatMap(each -> unwrap(each, depth - 1).stream()).findFirst();
     }
 
-    boolean hasShedLock() {
-        return has(SHEDLOCK);
+    /**
+     * The app may schedule a task again. And in its mode PROXY_SCHEDULER, ShedLock locks outside the task, so that a JVM
+     * which skips a run would keep the active JVM from running it.
+     */
+    boolean isLockedAlready(BeanFactory beans) {
+        return call instanceof StandIn
+                || MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).isPresent(SHEDLOCK)
+                        && beans.containsBean(SHEDLOCK_ADVISOR)
+                        && beans.getType(SHEDLOCK_ADVISOR).getSimpleName().startsWith("SchedulerProxy");
     }
 
-    /** If the method's work continues after its task has returned, lets that work hold the job's turn. */
-    void holdTurnInBackground(Jobs jobs) throws ReflectiveOperationException {
-        if (target.getClass().getName().equals(REACTIVE)) {
-            BackgroundRuns.holdTurnDuringSubscription(target, () -> jobs.extendTurn(name));
+    /** If the method's work continues after its call has returned, lets that work hold the job's turn. */
+    void holdTurnInBackground(JobTurn turn) throws ReflectiveOperationException {
+        if (isReactive(call)) {
+            BackgroundRuns.holdTurnDuringSubscription(call, turn::extend);
         } else {
-            BackgroundRuns.holdTurnDuringAsyncCall(target, method, () -> jobs.extendTurn(name));
+            BackgroundRuns.holdTurnDuringAsyncCall(target, method, turn::extend);
         }
     }
 
-    /** Returns a task that does `work`, and that a scheduler takes for this method's task. */
+    /** Makes Spring run `job` in place of the method. */
+    void replaceWith(Runnable job) {
+        Types.setField(holder, FIELD, standIn(job));
+    }
+
+    /** Returns a Runnable that does `work`, and that a scheduler takes for this method's Runnable. */
     Runnable standIn(Runnable work) {
         return new StandIn(work);
     }
 
-    private boolean has(String annotation) {
-        return MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).isPresent(annotation);
+    void run() {
+        BackgroundRuns.runAsScheduled(wrapped);
     }
 
-    /** Apps' own schedulers cast their tasks to the superclass, for example to cancel the jobs of one bean. */
+    private static boolean isReactive(Object call) {
+        return call.getClass().getName().equals(REACTIVE);
+    }
+
+    private static String reactiveName(Runnable call) {
+        if (ClassUtils.getMethod(call.getClass(), "toString").getDeclaringClass() != Object.class) {
+            return call.toString();
+        }
+        // Before Spring 6.2.1, only the context for metrics names the method.
+        Object context = ((Supplier<?>) Types.field(call, "contextSupplier")).get();
+        Class<?> type = (Class<?>) Types.call(context, "getTargetClass");
+        return ClassUtils.getQualifiedMethodName((Method) Types.call(context, "getMethod"), type);
+    }
+
+    /** Actuator and apps' own schedulers cast their tasks to the superclass, for example to cancel the jobs of one bean. */
     private final class StandIn extends ScheduledMethodRunnable {
 
         private final Runnable work;
@@ -85,7 +131,7 @@ final class JobMethod {
 
         /** From Spring 6.1 on, this method overrides the one that names the scheduler of @Scheduled(scheduler = ...). */
         public String getQualifier() {
-            return ClassUtils.hasMethod(task.getClass(), "getQualifier") ? (String) Types.call(task, "getQualifier") : null;
+            return ClassUtils.hasMethod(call.getClass(), "getQualifier") ? (String) Types.call(call, "getQualifier") : null;
         }
 
         @Override

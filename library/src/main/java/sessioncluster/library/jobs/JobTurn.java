@@ -36,7 +36,16 @@ final class JobTurn {
         }
     }
 
-    void end() {
-        turns.end(name);
+    void endAfter(Runnable work) {
+        try {
+            work.run();
+        } finally {
+            turns.end(name);
+        }
+    }
+
+    /** Keeps the turn, which this JVM has, beyond the end of the job's call. Returns the action that ends it. */
+    Runnable extend() {
+        return turns.tryToBegin(name) ? () -> turns.end(name) : () -> { };
     }
 }

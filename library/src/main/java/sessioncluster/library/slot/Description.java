@@ -21,12 +21,14 @@ public final class Description {
     private static final String PROTOCOL = "1";
     // The kit reads only the beginning of a large file.
     private static final int MOST_UNREADABLE = 30;
+    private static final int MOST_JOBS = 10;
 
     private final Optional<Path> file;
     private final Set<String> locations = new LinkedHashSet<>();
     private final Map<String, String> properties = new LinkedHashMap<>();
     private final Set<String> flags = new LinkedHashSet<>();
     private final Set<String> unreadable = new LinkedHashSet<>();
+    private final Set<String> unlockedJobs = new LinkedHashSet<>();
     private final Set<Hook> broken = EnumSet.noneOf(Hook.class);
     private String server = "";
     private String store = "";
@@ -98,6 +100,12 @@ public final class Description {
         }
     }
 
+    public synchronized void addUnlockedJob(String name) {
+        if (unlockedJobs.size() < MOST_JOBS && unlockedJobs.add(name)) {
+            write();
+        }
+    }
+
     public synchronized boolean works(Hook hook) {
         return !broken.contains(hook);
     }
@@ -134,6 +142,7 @@ public final class Description {
         add(lines, "actuator", actuator);
         properties.forEach((key, value) -> add(lines, key, value));
         locations.forEach(location -> add(lines, "migrations", location));
+        unlockedJobs.forEach(name -> add(lines, "unlocked", name));
         unreadable.forEach(fault -> add(lines, "unreadable", fault));
         file.ifPresent(path -> Tasks.attempt(TASK, () -> TextFiles.replace(path, lines.toString())));
     }

@@ -33,9 +33,9 @@ public final class Slot {
         return isMarked(".unchecked");
     }
 
-    /** Returns whether this JVM has passed the health checks, and its slot is the server's active slot. */
-    public boolean isActive() {
-        return !isUnchecked() && !isMarked(".inactive");
+    /** Returns whether this slot is not the server's active slot, which gets the new visitors. */
+    public boolean isInactive() {
+        return isMarked(".inactive");
     }
 
     public Optional<Path> sessionFolder() {
