@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any, Self
 
 from roles.app.artifact import Artifact
+from roles.app.config_locations import read_by_spring
 from roles.app.documents import Document
 from roles.app.jar_properties import active_profiles, active_properties
 from roles.app.limits import MAX_PLACEHOLDER_CHARACTERS
@@ -68,8 +69,10 @@ class Configuration:
         return configuration
 
     def _apply(self, documents: tuple[Document, ...], profiles: str, sources: Sources) -> None:
-        packaged = active_properties(documents, profiles, *sources.values())
-        self.active_profiles = active_profiles(documents, profiles, *sources.values())
+        launch = (each for source, each in sources.items() if source != "spring_properties")
+        self.documents = read_by_spring(documents, *launch)
+        packaged = active_properties(self.documents, profiles, *sources.values())
+        self.active_profiles = active_profiles(self.documents, profiles, *sources.values())
         entries = [
             PropertyEntry(each.name, str(each.value), each.document.file) for each in packaged
         ]

@@ -7,7 +7,7 @@ from tempfile import TemporaryDirectory
 
 import click
 
-from roles.app.artifact import Artifact, read_artifact
+from roles.app.artifact import Artifact
 from roles.app.built_jars import VERSION, for_any_version
 from roles.app.configuration import Configuration
 from roles.app.dependencies import missing_session_starters
@@ -67,7 +67,7 @@ def write_site(answers: Answers, inventory: Path, adds_keys: bool) -> tuple[NewS
     click.echo(description(artifact))
     site = _ask_site(answers, artifact, is_staging=inventory.stem == STAGING)
     with TemporaryDirectory(prefix="site-") as folder:
-        site, cluster = complete_and_validate(site, artifact, Path(folder, inventory.name))
+        site, cluster = _complete_and_validate(site, artifact, Path(folder, inventory.name))
     to_do = list(app_errors(artifact, cluster, inventory))
     write_and_report(site, cluster, inventory)
     if not site.groups["redis"] and not answers.is_given("redis"):
@@ -140,20 +140,20 @@ def _ask_site(answers: Answers, artifact: Artifact, is_staging: bool) -> NewSite
     )
 
 
-def complete_and_validate(
-    site: NewSite, artifact: Artifact | None, draft: Path
+def _complete_and_validate(
+    site: NewSite, artifact: Artifact, draft: Path
 ) -> tuple[NewSite, Cluster]:
     """Add the app's Spring values, such as its port, to the site's settings.
 
     To validate the result, write a temporary inventory to the path `draft` and load that file.
     Return the updated site and the loaded inventory.
     """
-    cluster = _read_like_a_deploy(site, draft)
-    completed = with_own_values(site, artifact or read_artifact(cluster.settings.jar), cluster)
-    return completed, cluster if completed == site else _read_like_a_deploy(completed, draft)
+    cluster = read_like_a_deploy(site, draft)
+    completed = with_own_values(site, artifact, cluster)
+    return completed, cluster if completed == site else read_like_a_deploy(completed, draft)
 
 
-def _read_like_a_deploy(site: NewSite, inventory: Path) -> Cluster:
+def read_like_a_deploy(site: NewSite, inventory: Path) -> Cluster:
     """Write the site to the temporary `inventory`, and load it as a deploy would.
 
     Raises RefusedError if the settings are invalid.

@@ -23,6 +23,7 @@ from session_cluster.commands.patch import host_patch
 from session_cluster.commands.patch.facts import Updates
 from session_cluster.commands.patch.host_patch import find_updates
 from session_cluster.features.adoption import actions as adoption
+from session_cluster.features.adoption.old_site.spring_query import QUERY_SCRIPT
 from session_cluster.features.adoption.old_site.survey import SURVEY_SCRIPT
 from session_cluster.features.certificates import steps as certificates
 from session_cluster.features.monitoring import steps as monitoring
@@ -171,6 +172,7 @@ def move_in(hosts: AnsweringHosts, folder: Path) -> None:
     run.inventory.state.current_stage = StateStage.Execute
     lb, server = run.cluster.lb[0], run.cluster.app[0]
     hosts.script_text(SURVEY_SCRIPT, {})
+    hosts.script_text(QUERY_SCRIPT, dict.fromkeys(QUERY_SCRIPT.inputs.split(), ""))
     adoption.act(run, "begin", [lb])
     transfers.download(run, lb, GIVE_STATIC_SCRIPT, {"version": "1"}, folder / "static")
     *_, install = static_files.install._inner(run, lb, [lb], "1", run.decision.static_folder, ())

@@ -11,6 +11,7 @@ from tempfile import TemporaryDirectory
 
 import click
 
+from roles.app.actuator import CONTEXT_PATH
 from roles.app.artifact import Artifact, read_artifact
 from roles.engine.errors import RefusedError
 from session_cluster.commands.init.answers import Answers, ask_artifact, ask_journey, ask_name
@@ -21,11 +22,15 @@ from session_cluster.features.adoption.known_differences import (
     FORWARDED_HEADERS,
     actuator_difference,
 )
-from session_cluster.features.adoption.old_site.converted_settings import carry_over
+from session_cluster.features.adoption.old_site.converted_settings import (
+    ASKED_PROPERTIES,
+    carry_over,
+)
 from session_cluster.features.adoption.old_site.files import AdoptedFiles
 from session_cluster.features.adoption.old_site.front import RunningApp
 from session_cluster.features.adoption.old_site.launch_configuration import differences
 from session_cluster.features.adoption.old_site.site_choice import OldSite, find_site
+from session_cluster.features.adoption.old_site.spring_query import ask_spring
 from session_cluster.features.adoption.old_site.survey import SUDO_PASSWORD, OldHost
 from session_cluster.shared.cluster.cluster import GROUPS
 from session_cluster.verify.host_keys import compare
@@ -85,7 +90,9 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
         name = _ask_free_name(answers, artifact, hosts, old)
         defaults = target.cluster.settings.model_copy(update={"app_name": name})
         ports = free_ports([port for host in hosts for port in host.survey.ports], first.port)
-        carried = carry_over(first, artifact, defaults, ports, old.has_both_schemes)
+        click.echo(f"Asking Spring on {first.host.name} for the app's configuration.")
+        answer = ask_spring(first, ASKED_PROPERTIES)
+        carried = carry_over(first, answer, artifact, defaults, ports, old.has_both_schemes)
         notes = [*carried.notes, *old.nginx_notes(), *differences(old.instances)]
         if artifact.sha256 != first.host.checksum(first.process.jar):
             notes.append(
@@ -99,7 +106,7 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
         domains=(),
         public_endpoints=PUBLIC_ENDPOINTS,
         spring_properties=carried.properties,
-        journey=ask_journey(answers, carried.properties),
+        journey=ask_journey(answers, {CONTEXT_PATH: answer.value(CONTEXT_PATH)}),
         more={
             **carried.settings,
             **files.add_secrets(carried),

@@ -15,7 +15,7 @@ from session_cluster.commands.init.hosts import NamedHosts
 from session_cluster.commands.init.writing import (
     ask_login,
     check_site,
-    complete_and_validate,
+    read_like_a_deploy,
     write_and_report,
 )
 from session_cluster.features.adoption.init.reading import read_site
@@ -67,7 +67,7 @@ def _adopt(answers: Answers, login: NewSite, inventory: Path, adds_keys: bool) -
     found = read_site(answers, draft, inventory, adds_keys)
     with TemporaryDirectory(prefix="site-") as folder:
         found.files.write(Path(folder))
-        site, cluster = complete_and_validate(found.site, None, Path(folder, inventory.name))
+        site, cluster = found.site, read_like_a_deploy(found.site, Path(folder, inventory.name))
         artifact = read_artifact(cluster.settings.jar)
         to_do = [*found.to_do, *app_errors(artifact, cluster, inventory)]
         notes = [*found.notes, *site_warnings(artifact, cluster)]

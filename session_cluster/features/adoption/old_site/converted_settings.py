@@ -1,15 +1,17 @@
-"""Converts a hand-made app's configuration to settings and secret files, for `init --adopt`."""
+"""Converts a hand-made app's configuration to settings and secret files, for `init --adopt`.
+
+The new app gets the old app's options, variables, user and working directory, so Spring finds the
+same files and values. A value from those files is copied only if the kit would replace it.
+"""
 
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from functools import partial
 
-from roles.app.actuator import ADDRESS, HEALTH_URL_PROPERTIES, PORT
+from roles.app.actuator import CONTEXT_PATH, HEALTH_URL_PROPERTIES, PORT
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
-from roles.app.documents import INDEX
-from roles.app.environment import COOKIE, plain_names
+from roles.app.dependencies import boot_version
 from roles.app.files import USUAL_UMASK
 from roles.app.folders import checked_working_directory
 from roles.app.passwords import SECRET_NAME
@@ -21,41 +23,43 @@ from roles.app.spring import (
     reserved_property_error,
     stop_seconds,
 )
-from roles.app.written_values import NEW_FORWARDING, keeps_sessions_in_redis
+from roles.engine.known_secrets import remember
 from roles.profile import Profile
 from session_cluster.features.adoption.old_site.front import RunningApp
+from session_cluster.features.adoption.old_site.java_command import argument_file
 from session_cluster.features.adoption.old_site.launch_configuration import (
     LaunchConfiguration,
-    configuration_of,
     read_launch_configuration,
 )
 from session_cluster.features.adoption.old_site.sessions import (
     REDIS_PASSWORD,
-    redis_login,
-    redis_notes,
-    redis_obstacles,
-    session_settings,
+    SESSION_PROPERTIES,
+    TIMEOUTS,
+    OldRedis,
+    session_timeout,
 )
-from session_cluster.features.adoption.old_site.spring_files import (
-    DEFAULT_LOCATIONS,
-    LOCATION,
-    MORE_LOCATIONS,
-    SpringFiles,
-)
+from session_cluster.features.adoption.old_site.spring_query import LIST, SpringAnswer
 from session_cluster.features.adoption.old_site.survey import Process
 from session_cluster.features.adoption.old_site.unit_options import has_dynamic_user, not_carried
 
-EXCLUDE = canonical("spring.autoconfigure.exclude")
+EXCLUDE = "spring.autoconfigure.exclude"
 BOOT2_REDIS = re.compile(r"springredis(host|port|url|username|password|database|ssl)")
-FORWARDING = "server.forward-headers-strategy"
-# Matches the properties that the kit reads in its checks, or sets for Redis. The names are in
-# canonical form (lower case, no separators), so spring.cache.type is "springcachetype".
-READ_BY_THE_KIT = re.compile(
-    r"spring(flyway|liquibase)(?!url$|user$|password$).+|springcache(type|rediskeyprefix)"
-    r"|springjpa(hibernateddlauto|generateddl|.*hbm2ddlauto.?)|serverservletsessioncookiename"
-    r"|spring(data)?redis(connect)?timeout|springsession(data)?redisconfigureaction"
-    r"|servermaxhttpheadersize"
+# Boot 4.2 has renamed the first property, and doesn't start if both are set.
+FORWARDING = ("server.forward-headers-strategy", "server.request.header.forwarded.strategy")
+SECURE_COOKIE = "server.servlet.session.cookie.secure"
+DDL_AUTO = "spring.jpa.hibernate.ddl-auto"
+PROFILES, IMPORTS = f"spring.profiles.active{LIST}", f"spring.config.import{LIST}"
+# The properties that `carry_over` needs from Spring.
+ASKED_PROPERTIES = (
+    *(PROFILES, IMPORTS, CONTEXT_PATH, PORT, SECURE_COOKIE, DDL_AUTO),
+    *FORWARDING,
+    *SESSION_PROPERTIES,
 )
+# Spring needs these properties before it reads any file.
+LOCATIONS = ("spring.config.location", "spring.config.additional-location")
+BEFORE_ANY_FILE = tuple(map(canonical, ("spring.config", "spring.cloud.bootstrap")))
+# Finds the kind of an import that isn't on the host, such as configserver.
+REMOTE_IMPORT = re.compile(r"(?:^|,)(?:optional:)?+(?!file:|classpath:|configtree:|env:)([\w-]+):")
 # Matches the files of an embedded database, which only one process can open at a time.
 DATABASE = re.compile(r".*\.(db|sqlite3?|lck|lock)")
 OPTION_WITH_PORT = re.compile(
@@ -65,7 +69,6 @@ OPTION_WITH_PORT = re.compile(
 SECRET_VALUE = re.compile(r"(?i)://[^/]*:[^/]*@|(password|pwd|secret|token|key)=")
 PLAIN_OPTION = re.compile(r"[\w@%+=:;,./*-]+")
 OPTIONS_FILE = "jvm.options"
-OPTIONS_FILE_ESCAPES = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n", "\r": r"\r"})
 DISTRIBUTIONS_JAVA = re.compile(r"/usr/lib/jvm/java-\d+-openjdk-\w+/bin/java")
 
 
@@ -86,8 +89,7 @@ class Carried:
 
 
 def _is_managed_by_kit(name: str) -> bool:
-    is_owned = reserved_property_error({name: ""}, "") or BOOT2_REDIS.fullmatch(canonical(name))
-    return bool(is_owned) or canonical(name) in map(canonical, HEALTH_URL_PROPERTIES)
+    return bool(reserved_property_error({name: ""}, "") or BOOT2_REDIS.fullmatch(canonical(name)))
 
 
 def _is_secret(name: str, value: str) -> bool:
@@ -96,6 +98,7 @@ def _is_secret(name: str, value: str) -> bool:
 
 def carry_over(
     instance: RunningApp,
+    answer: SpringAnswer,
     artifact: Artifact,
     defaults: AppSettings,
     ports: Iterator[int],
@@ -103,28 +106,39 @@ def carry_over(
 ) -> Carried:
     """Return all that the new app needs to be configured like the old one.
 
-    With `has_both_schemes`, visitors reach the app over HTTP and over HTTPS.
+    `answer` has the ASKED_PROPERTIES. With `has_both_schemes`, visitors reach the app over HTTP and
+    over HTTPS.
     """
     started, carried = read_launch_configuration(instance.process), Carried()
-    configure = partial(configuration_of, instance.process, artifact, defaults)
-    files = SpringFiles(instance, artifact.documents, configure)
-    configuration = configure(files.documents)
-    carried.settings = {**session_settings(artifact, configuration), "app_port": next(ports)}
+    carried.settings["app_port"] = next(ports)
+    _carry_profiles_and_timeout(carried, started, answer)
     _carry_user_and_directory(carried, instance.process, defaults)
-    _carry_redis(carried, instance, artifact, configuration)
-    _carry_paths(carried, instance, configuration, ports)
-    _carry_config_locations(started, configuration)
-    _carry_from_files(carried, started, files, configuration, defaults)
-    _carry_defaults(carried, configuration, has_both_schemes)
+    _carry_redis(carried, instance.process, started, answer, artifact)
+    _carry_paths(carried, instance, started, answer, ports)
+    _carry_defaults(carried, answer, has_both_schemes)
+    _name_unknown_values(carried, answer, artifact)
     # Suppose the old app has both the argument --shop.mode=a and the variable SHOP_MODE=b. Spring
     # uses "a". The kit moves arguments into a configuration file, which has a lower precedence than
     # variables and -D options. The new app would then use "b", so drop such variables and options.
     started.remove_overridden()
+    _carry_exclusions(started)
+    _carry_config_locations(started)
     _carry_properties(carried, started)
     _carry_options(carried, started, defaults.paths.app_files_folder)
     _carry_process(carried, instance, defaults)
+    _carry_schema_handling(carried, answer, artifact, defaults)
     _name_garbled_values(carried, started)
     return carried
+
+
+def _carry_profiles_and_timeout(
+    carried: Carried, started: LaunchConfiguration, answer: SpringAnswer
+) -> None:
+    if answer.value(PROFILES) or not answer.failure:
+        carried.settings["spring_profiles"] = answer.value(PROFILES)
+    # The other settings refuse these properties. A timeout in a file needs no copy.
+    if started.names.intersection(map(canonical, TIMEOUTS)) and session_timeout(answer):
+        carried.settings["session_timeout"] = session_timeout(answer)
 
 
 def _carry_user_and_directory(carried: Carried, process: Process, defaults: AppSettings) -> None:
@@ -140,7 +154,8 @@ def _carry_user_and_directory(carried: Carried, process: Process, defaults: AppS
         carried.settings["app_working_directory"] = process.folder
         carried.notes.append(
             f"The new app runs as {process.account} in {process.folder}, like the old one, so "
-            f"relative paths and ${{user.home}} ({process.home}) stay the same. Its /tmp is new."
+            f"its configuration files, relative paths and ${{user.home}} ({process.home}) stay the "
+            "same. Your settings override those files. Its /tmp is new."
         )
     else:
         carried.to_do.append(
@@ -160,16 +175,22 @@ def _can_work_in(folder: str, defaults: AppSettings) -> bool:
 
 
 def _carry_paths(
-    carried: Carried, instance: RunningApp, configuration: Configuration, ports: Iterator[int]
+    carried: Carried,
+    instance: RunningApp,
+    started: LaunchConfiguration,
+    answer: SpringAnswer,
+    ports: Iterator[int],
 ) -> None:
-    """Copy the properties that determine the URLs of the site and of Actuator.
+    """Move the launch options with the URLs of the site and of Actuator to spring_properties.
 
     If Actuator has a separate port, choose a new port, because the old app still uses the old one.
     """
     carried.properties |= {
-        name: value for name in HEALTH_URL_PROPERTIES if (value := configuration.value(name))
+        name: value for name in HEALTH_URL_PROPERTIES if (value := started.value(name))
     }
-    if carried.properties.pop(PORT, "-1") not in (str(instance.port), "-1"):
+    started.remove(HEALTH_URL_PROPERTIES)
+    carried.properties.pop(PORT, None)
+    if answer.value(PORT) not in ("", str(instance.port), "-1"):
         port = carried.properties[PORT] = str(next(ports))
         carried.notes.append(
             f"Actuator moves to 127.0.0.1:{port}, because the old app keeps its port."
@@ -177,110 +198,101 @@ def _carry_paths(
 
 
 def _carry_redis(
-    carried: Carried, instance: RunningApp, artifact: Artifact, configuration: Configuration
-) -> None:
-    in_redis = keeps_sessions_in_redis(artifact, configuration)
-    carried.settings["session_profile"] = Profile.CLUSTERED if in_redis else Profile.STICKY
-    login, password = redis_login(configuration)
-    if in_redis or str(login.get("redis_port", 6379)) in instance.process.peer_ports:
-        carried.settings |= login
-        carried.variables |= {REDIS_PASSWORD: password} if password else {}
-        carried.notes += redis_notes(configuration)
-        carried.to_do += (
-            f"{each} Its sessions can't be kept: see `session-cluster docs moving-in`."
-            for each in redis_obstacles(configuration)
-        )
-
-
-def _carry_config_locations(started: LaunchConfiguration, configuration: Configuration) -> None:
-    """Turn properties such as spring.config.location into -D options of the JVM.
-
-    Spring needs these properties before it loads any configuration file. They can't go into the
-    setting `spring_properties`, because that setting is deployed as a configuration file.
-    """
-    location_properties = {
-        name: configuration.value(name)
-        for name in (LOCATION, MORE_LOCATIONS, "spring.config.name", "spring.config.import")
-        if canonical(name) in started.names
-    }
-    started.remove(location_properties)
-    # Append the app's additional locations to spring.config.location, because the kit uses
-    # spring.config.additional-location for its own file. At the end of the list, the additional
-    # locations still override the app's other locations.
-    if more := location_properties.pop(MORE_LOCATIONS, ""):
-        location_properties[LOCATION] = (
-            f"{location_properties.get(LOCATION) or DEFAULT_LOCATIONS},{more}"
-        )
-    started.options += (f"-D{name}={value}" for name, value in location_properties.items())
-
-
-def _carry_from_files(
     carried: Carried,
+    process: Process,
     started: LaunchConfiguration,
-    files: SpringFiles,
-    configuration: Configuration,
-    defaults: AppSettings,
+    answer: SpringAnswer,
+    artifact: Artifact,
 ) -> None:
-    """Copy some properties from the app's configuration files on the host to the kit's settings.
+    in_redis, redis = answer.keeps_sessions_in_redis, OldRedis(answer, artifact)
+    carried.settings["session_profile"] = Profile.CLUSTERED if in_redis else Profile.STICKY
+    if not in_redis and redis.port not in process.peer_ports:
+        return
+    carried.settings |= redis.settings
+    if redis.password:
+        remember([redis.password])
+        carried.variables[REDIS_PASSWORD] = redis.password
+    carried.notes += (
+        f"{name} in the app's configuration overrides redis_address. Remove it there before you "
+        "move to another Redis."
+        for name in redis.url_properties
+        if canonical(name) not in started.names
+    )
+    carried.to_do += (
+        f"{each} Its sessions can't be kept: see `session-cluster docs moving-in`."
+        for each in redis.obstacles()
+    )
 
-    A deploy doesn't read those files. So a property is copied if the kit's checks need its value,
-    or if one of the kit's defaults would override it.
+
+def _carry_defaults(carried: Carried, answer: SpringAnswer, has_both_schemes: bool) -> None:
+    """Keep Spring's defaults where the app sets no value, and the kit's default would do harm."""
+    if answer.failure:
+        return
+    if not answer.value(*FORWARDING):
+        carried.properties[FORWARDING[0]] = "none"
+    # With the kit's Secure cookie, visitors over plain HTTP would have no session.
+    if has_both_schemes and not answer.value(SECURE_COOKIE):
+        carried.properties[SECURE_COOKIE] = "false"
+
+
+def _name_unknown_values(carried: Carried, answer: SpringAnswer, artifact: Artifact) -> None:
+    if answer.failure:
+        problem = f"Spring didn't report the old app's properties ({answer.failure})"
+    elif remote := REMOTE_IMPORT.search(answer.value(IMPORTS)):
+        problem = f"The old app imports properties from {remote[1]}, which `init` doesn't contact"
+    else:
+        return
+    (carried.to_do if boot_version(artifact) else carried.notes).append(
+        f"{problem}. Before you deploy, check spring_profiles, session_profile, session_namespace "
+        "and the settings of Redis, and give the journey a login: `session-cluster docs moving-in`."
+    )
+
+
+def _carry_config_locations(started: LaunchConfiguration) -> None:
+    """Turn the launch options that select Spring's files into -D options of the JVM.
+
+    The other arguments then become -D options too, instead of spring_properties. A location may
+    have a placeholder for them, and an import would override spring_properties.
     """
-    set_by_kit = {*plain_names(defaults, True, ()), canonical(ADDRESS)}
-    on_host = [each for each in configuration.in_order if each.source.startswith("/")]
-    copied = {}
-    for entry in on_host:
-        name = INDEX.sub("", entry.name)
-        is_needed = canonical(name) in set_by_kit or READ_BY_THE_KIT.fullmatch(canonical(name))
-        winner = configuration.entries.get(canonical(name), entry)
-        if is_needed and not _is_managed_by_kit(name) and canonical(name) not in started.names:
-            is_list = name != entry.name or winner.text.startswith("[")
-            copied[name] = ",".join(configuration.values(name)) if is_list else winner.text
-    started.arguments |= copied
-    paths = list(dict.fromkeys(each.source for each in on_host))
-    if paths and "app_user" in carried.settings:
-        carried.notes.append(
-            f"The new app reads {', '.join(paths)} on the server, like the old one. Your settings "
-            "override these files, and have copies of the values that the kit needs, such as "
-            "ports, time-outs, limits and Redis's address: from now on, change those here."
-        )
-    if files.unread:
-        carried.notes.append(
-            f"The app imports properties from {', '.join(sorted(files.unread))}, which the kit "
-            "can't read. If they have its Redis, session timeout, upload limits or paths, put "
-            "these into the settings."
-        )
+    if any(name.startswith(BEFORE_ANY_FILE) for name in started.names):
+        locations = {name: value for name in LOCATIONS if (value := started.value(name))}
+        started.remove(LOCATIONS)
+        started.options += (f"-D{n}={v}" for n, v in (locations | started.arguments).items())
+        started.arguments = {}
 
 
-def _carry_defaults(carried: Carried, configuration: Configuration, has_both_schemes: bool) -> None:
-    """Handle the properties for which the kit and Spring have different defaults.
+def _carry_schema_handling(
+    carried: Carried, answer: SpringAnswer, artifact: Artifact, defaults: AppSettings
+) -> None:
+    """Copy ddl-auto if a deploy, which reads only the JAR, would be wrong about a drop.
 
-    The new app treats forwarded headers as the old app did. The session cookie keeps its old Secure
-    setting if visitors use both HTTP and HTTPS. If SameSite is unset, the kit's default applies,
-    and the operator gets a note.
+    The deploy would refuse an app whose file on the host turns the JAR's `create` off. Or it would
+    stop an old app with `create-drop`.
     """
-    if not (configuration.value(FORWARDING) or configuration.value(NEW_FORWARDING)):
-        carried.properties[FORWARDING] = "none"
-    if has_both_schemes:
-        # With the kit's Secure cookie, visitors over plain HTTP would have no session.
-        secure = f"{COOKIE}.secure"
-        carried.properties[secure] = configuration.value(secure) or "false"
-    if not configuration.value(f"{COOKIE}.same-site"):
-        carried.notes.append(
-            "The session cookie gets SameSite=Lax. If other sites post to yours, as with SAML, "
-            f'set "{COOKIE}.same-site": "none" in spring_properties.'
-        )
+    update = {**carried.settings, "spring_properties": carried.properties}
+    settings = defaults.model_copy(update=update)
+    read = Configuration(artifact, settings, carried.variables).value(DDL_AUTO)
+    real = answer.value(DDL_AUTO)
+    if real and ("create" in real.lower()) != ("create" in read.lower()):
+        carried.properties[DDL_AUTO] = real
+
+
+def _carry_exclusions(started: LaunchConfiguration) -> None:
+    """Remove Redis's auto-configurations from the app's exclusions, which would prevent a swap.
+
+    The kit excludes these classes itself if session_profile requires that.
+    """
+    if (value := started.value(EXCLUDE)) is not None:
+        started.remove([EXCLUDE])
+        if others := [c for c in value.split(",") if c not in REDIS_AUTO_CONFIGURATIONS]:
+            started.arguments[EXCLUDE] = ",".join(others)
 
 
 def _carry_properties(carried: Carried, started: LaunchConfiguration) -> None:
     variables = started.variables
     for given in (variables, started.arguments):
         for name, value in given.items():
-            if canonical(name) == EXCLUDE:
-                # Remove the Redis classes from the app's list of excluded auto-configurations. The
-                # kit excludes these classes itself if session_profile requires that.
-                value = ",".join(c for c in value.split(",") if c not in REDIS_AUTO_CONFIGURATIONS)
-            if _is_managed_by_kit(name) or (canonical(name) == EXCLUDE and not value):
+            if _is_managed_by_kit(name):
                 continue
             if given is variables:
                 carried.variables[name] = value
@@ -299,7 +311,7 @@ def _carry_options(carried: Carried, started: LaunchConfiguration, folder: str) 
     plain, private = list[str](), list[str]()
     for option in started.options:
         name, _, value = option.removeprefix("-D").partition("=")
-        if not (option.startswith("-D") and _is_managed_by_kit(name)) or name == LOCATION:
+        if not (option.startswith("-D") and _is_managed_by_kit(name)) or name in LOCATIONS:
             is_plain = PLAIN_OPTION.fullmatch(option) and not _is_secret(name, value)
             (plain if is_plain else private).append(option)
         if with_port := OPTION_WITH_PORT.match(option):
@@ -313,8 +325,7 @@ def _carry_options(carried: Carried, started: LaunchConfiguration, folder: str) 
                 "by its options in app_java_opts."
             )
     if private:
-        quoted = (each.translate(OPTIONS_FILE_ESCAPES) for each in private)
-        carried.files[OPTIONS_FILE] = "".join(f'"{each}"\n' for each in quoted).encode()
+        carried.files[OPTIONS_FILE] = argument_file(private).encode()
         plain.append(f"@{folder}/{OPTIONS_FILE}")
     if plain:
         carried.settings["app_java_opts"] = " ".join(plain)

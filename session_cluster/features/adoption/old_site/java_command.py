@@ -1,7 +1,7 @@
 """Reads a command line as Java's launcher does."""
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 # Environment variables with JVM options. Java applies the first two variables before the options on
@@ -29,6 +29,7 @@ QUOTED_IN_FILE = r"""(["'])((?:\\\r?\n|\\.|(?!\1)[^\\\r\n])*)\1?"""
 PART_IN_FILE = re.compile(rf"""{QUOTED_IN_FILE}|([^\s"'#]+)|#.*|\s+""")
 PART_IN_VARIABLE = re.compile(r"""(["'])(.*?)\1|([^\s"']+)|\s+""", re.DOTALL)
 ESCAPES = {"n": "\n", "r": "\r", "t": "\t", "f": "\f"}
+FILE_ESCAPES = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n", "\r": r"\r"})
 # Returns a file's text; None if it can't be read.
 Read = Callable[[str], str | None]
 
@@ -85,6 +86,11 @@ def parse_command(command: Sequence[str], variables: Mapping[str, str], read: Re
             jar = word if runs_jar else ""
             return JavaCommand((*tool, *used, *last), jar, (*from_file, *remaining))
     return JavaCommand((), "", ())
+
+
+def argument_file(arguments: Iterable[str]) -> str:
+    """Return the text of a file from which `java @file` reads these arguments."""
+    return "".join(f'"{each.translate(FILE_ESCAPES)}"\n' for each in arguments)
 
 
 def _words(parts: re.Pattern[str], text: str) -> Iterator[str]:

@@ -2,13 +2,9 @@
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
-from roles.app.artifact import Artifact
-from roles.app.configuration import Configuration
-from roles.app.documents import Document
-from roles.app.settings import AppSettings
-from roles.app.spring import canonical
+from roles.app.spring import canonical, configured_values
 from session_cluster.features.adoption.old_site.front import RunningApp
 from session_cluster.features.adoption.old_site.java_command import OPTION_VARIABLES
 from session_cluster.features.adoption.old_site.survey import Process
@@ -49,6 +45,11 @@ class LaunchConfiguration:
     def names(self) -> set[str]:
         """The names in `given`, in canonical form: lower case and without separators."""
         return set(map(canonical, self.given))
+
+    def value(self, name: str) -> str | None:
+        """Return the value of a property, under any spelling of its name."""
+        values = configured_values(name, self.variables, self.system_properties, self.arguments)
+        return values[-1] if values else None
 
     def remove(self, names: Iterable[str]) -> None:
         """Remove properties from the variables, -D options and arguments.
@@ -93,25 +94,6 @@ def _should_copy_variable(process: Process, name: str, value: str) -> bool:
         return not all(map(USUAL_FOLDER.fullmatch, value.split(":")))
     is_among_options = name in OPTION_VARIABLES
     return bool(VARIABLE.fullmatch(name)) and not (INCIDENTAL.fullmatch(name) or is_among_options)
-
-
-def configuration_of(
-    process: Process, artifact: Artifact, defaults: AppSettings, documents: Sequence[Document]
-) -> Configuration:
-    """Return the old app's effective properties, with `documents` as its configuration files."""
-    of_the_jvm = {"user.home": process.home, "user.dir": process.folder, "user.name": process.user}
-    # Include the variables that `read_launch_configuration` omits, because a ${...} placeholder in
-    # a property may refer to them.
-    variables = {n: value for n, value in process.variables.items() if n not in OPTION_VARIABLES}
-    given = variables | of_the_jvm | read_launch_configuration(process).given
-
-    def with_profiles(profiles: str) -> Configuration:
-        own = {"spring_profiles": profiles, "app_environment": given}
-        return Configuration(
-            replace(artifact, documents=tuple(documents)), defaults.model_copy(update=own), {}
-        )
-
-    return with_profiles(",".join(with_profiles("").values("spring.profiles.active")))
 
 
 def differences(instances: Sequence[RunningApp]) -> Iterator[str]:

@@ -4,6 +4,7 @@ import shlex
 from base64 import b64decode
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from posixpath import basename, join, normpath
 from typing import Any
 
@@ -116,7 +117,8 @@ class OldHost:
 
     def __init__(self, target: Target, member: Member) -> None:
         self.name, self._shell = member.name, target.host(member)
-        self.survey = read_facts(Survey, facts_in(target.ask(member, SURVEY_SCRIPT, {})))
+        self.ask = partial(target.ask, member)
+        self.survey = read_facts(Survey, facts_in(self.ask(SURVEY_SCRIPT, {})))
         if self.survey.user != "root":
             raise RefusedError(
                 f"{self.name}: the SSH user can't run commands as root. If sudo asks for a "
@@ -129,24 +131,13 @@ class OldHost:
         texts: dict[str, str] = {}
 
         def read(name: str) -> str | None:
-            if (content := self.read_as(process, join(process.folder, name))) is not None:
+            if (content := self._read_as(process, join(process.folder, name))) is not None:
                 texts[name] = content.decode(errors="replace")
             return texts.get(name)
 
         if not process.is_in_container:
             parse_command(process.command, process.variables, read)
         return replace(process, option_files=tuple(texts.items()))
-
-    def _run_as(self, process: Process, *command: str) -> Any:
-        """Run a command with the user and groups of a process.
-
-        Running as root would be unsafe. The app's user could replace a configuration file with a
-        symbolic link, and so make the kit read any file on the host.
-        """
-        groups = ",".join([process.group_id, *process.further_group_ids])
-        ids = (f"--reuid={process.user_id}", f"--regid={process.group_id}", f"--groups={groups}")
-        # Without the timeout, reading a named pipe with no writer would hang.
-        return self._shell.run(shlex.join(["setpriv", *ids, "timeout", "30", *command]))
 
     def _lines(self, command: str, *arguments: str) -> list[str]:
         output: bytes = self._shell.run(command, *arguments).stdout_bytes
@@ -161,16 +152,18 @@ class OldHost:
     def checksum(self, path: str) -> str:
         return "".join(self._lines("sha256sum <%s", path))[:64]
 
-    def read_as(self, process: Process, path: str) -> bytes | None:
-        """Read a configuration file as the process's user; return None if that fails."""
-        result = self._run_as(process, "head", f"--bytes={CONFIGURATION_SIZE + 1}", "--", path)
-        return bytes(result.stdout_bytes) if result.succeeded else None
+    def _read_as(self, process: Process, path: str) -> bytes | None:
+        """Read a file with the user and groups of a process; return None if that fails.
 
-    def files_of(self, process: Process, folder: str, least: int, most: int) -> list[str]:
-        """List a folder's files from depth `least` to `most`, as the process's user."""
-        depths = ("-mindepth", str(least), "-maxdepth", str(most))
-        found = self._run_as(process, "find", "-L", folder, *depths, "-type", "f", "-print0")
-        return sorted(found.stdout_bytes.decode(errors="replace").split("\0")[:-1])
+        Reading as root would be unsafe. The app's user could replace the file with a symbolic link,
+        and so make the kit read any file on the host.
+        """
+        groups = ",".join([process.group_id, *process.further_group_ids])
+        ids = (f"--reuid={process.user_id}", f"--regid={process.group_id}", f"--groups={groups}")
+        # Without the timeout, reading a named pipe with no writer would hang.
+        command = ("timeout", "30", "head", f"--bytes={CONFIGURATION_SIZE + 1}", "--", path)
+        result = self._shell.run(shlex.join(["setpriv", *ids, *command]))
+        return bytes(result.stdout_bytes) if result.succeeded else None
 
     def address_of(self, name: str) -> str:
         """Return the address of a host name as this host resolves it; "" if there is none."""

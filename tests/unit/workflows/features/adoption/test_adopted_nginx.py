@@ -11,6 +11,7 @@ from session_cluster.features.adoption.old_site.converted_settings import carry_
 from session_cluster.features.adoption.old_site.files import seems_secret
 from session_cluster.features.adoption.old_site.front import KITS_MARK, OWN_SITE_SUFFIX
 from session_cluster.features.adoption.old_site.site_choice import find_site
+from session_cluster.features.adoption.old_site.spring_query import SpringAnswer
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_app
 from tests.unit.workflows.features.adoption.test_init import NGINX, SITE, Host, java
@@ -160,7 +161,10 @@ def test_site_that_cannot_be_adopted_gets_advice(host, error):
 def test_visitors_over_plain_http_keep_a_cookie_next_to_https(tmp_path, listens, secure):
     site = find_site([passing(f"{listens} location / {{ proxy_pass http://localhost:8080; }}")], ())
     artifact, settings = read_artifact(write_app(tmp_path / "shop.jar")), cluster().settings
-    carried = carry_over(site.instances[0], artifact, settings, iter([8081]), site.has_both_schemes)
+    answer = SpringAnswer(sessions="memory")
+    carried = carry_over(
+        site.instances[0], answer, artifact, settings, iter([8081]), site.has_both_schemes
+    )
     assert carried.properties.get("server.servlet.session.cookie.secure") == secure
 
 

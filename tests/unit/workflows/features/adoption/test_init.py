@@ -1,15 +1,19 @@
-"""The settings and files that `init --adopt` writes; a folder stands in for the host's disk."""
+"""The settings and files that `init --adopt` writes, given Spring's answer."""
 
-from pathlib import Path
+from base64 import b64encode
 from zipfile import ZipFile
 
 import pytest
 
 from roles.app.artifact import read_artifact
+from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from session_cluster.commands.init.other_sites import free_ports
-from session_cluster.features.adoption.old_site.converted_settings import carry_over
+from session_cluster.features.adoption.old_site.converted_settings import (
+    ASKED_PROPERTIES,
+    carry_over,
+)
 from session_cluster.features.adoption.old_site.site_choice import find_site
-from session_cluster.features.adoption.old_site.spring_files import DEFAULT_LOCATIONS
+from session_cluster.features.adoption.old_site.spring_query import answer_in
 from session_cluster.features.adoption.old_site.survey import Process, Survey
 from tests.unit.doubles.examples import cluster
 from tests.unit.doubles.jars import write_app
@@ -19,12 +23,7 @@ NGINX = {
     SITE: "server { server_name shop.example; location / { proxy_pass http://localhost:8080; } }"
 }
 AS_BEFORE = {"server.forward-headers-strategy": "none"}
-REDIS_SESSIONS = (
-    "spring-boot-3.5.0.jar",
-    "spring-session-data-redis-3.5.0.jar",
-    "lettuce-core-6.jar",
-    "spring-data-redis-3.jar",
-)
+REDIS_SESSIONS = "org.springframework.session.data.redis.RedisSessionRepository"
 
 
 class Host:
@@ -38,13 +37,6 @@ class Host:
     def read(self, path):
         return self.files[path].encode()
 
-    def read_as(self, process, path):
-        return self.read(path)
-
-    def files_of(self, process, folder, least, most):
-        below = (file for file in self.files if Path(folder) in Path(file).parents)
-        return sorted(f for f in below if least <= len(Path(f).relative_to(folder).parts) <= most)
-
     def address_of(self, name):
         return name.replace("localhost", "127.0.0.1")
 
@@ -57,14 +49,21 @@ def java(command="-jar shop.jar", port=8080, **more):
 
 @pytest.fixture
 def carry(tmp_path):
-    def carried(process, files=None, libraries=(), packaged=""):
-        instance = find_site([Host(process, files=files)], ()).instances[0]
-        jar = write_app(tmp_path / "shop.jar", *libraries)
+    def carried(process, properties=None, sessions="memory", packaged="", boot="3.5.0"):
+        """Spring answers with `properties`, or not at all if `sessions` is empty."""
+        instance = find_site([Host(process)], ()).instances[0]
+        jar = write_app(tmp_path / "shop.jar", f"spring-boot-{boot}.jar")
         with ZipFile(jar, "a") as archive:
             archive.writestr("BOOT-INF/classes/application.properties", packaged)
-        artifact = read_artifact(jar)
-        settings = cluster(app_name="shop-site").settings
-        return carry_over(instance, artifact, settings, free_ports([8080, 18081], 8080))
+        lines = [
+            f"property {name} {b64encode(value.encode()).decode()}"
+            for name in ASKED_PROPERTIES
+            if (value := (properties or {}).get(name.removesuffix("[]")))
+        ]
+        lines.append(f"sessions {sessions}" if sessions else "failure java.net.ConnectException")
+        answer, settings = answer_in(lines, process), cluster(app_name="shop-site").settings
+        ports = free_ports([8080, 18081], 8080)
+        return carry_over(instance, answer, read_artifact(jar), settings, ports)
 
     return carried
 
@@ -82,107 +81,116 @@ def test_secrets_leave_the_settings(carry):
     assert (carried.settings["app_port"], carried.settings["session_profile"]) == (8082, "sticky")
 
 
-def test_files_stay_on_the_server_and_are_read_in_springs_order(carry):
-    files = {
-        f"{HOME}/application.yml": "spring.profiles.active: live\nserver.servlet.session.timeout: "
-        "1m\nspring.autoconfigure.exclude: [a.B, c.D]\nshop.password: secret",
-        f"{HOME}/config/application-live.properties": "server.servlet.context-path=/shop\n"
-        "server.servlet.session.timeout=3m",
-        f"{HOME}/config/application.yml": "server.servlet.context-path: /plain",
-        f"{HOME}/config/db/application.yml": "spring.flyway: {enabled: false, password: secret}",
-        f"{HOME}/application-test.yml": "server.forward-headers-strategy: native",
-        "/etc/shop/more.yml": "server.servlet.session.timeout: 2h",
-    }
-    command = "-jar shop.jar --spring.config.additional-location=optional:file:/etc/shop/more.yml"
-    carried = carry(java(command), files)
-    assert not carried.files and not carried.variables
-    expected = {"spring_profiles": "live", "session_timeout": "2h"}
-    assert expected.items() <= carried.settings.items()
-    assert carried.properties == {
-        **AS_BEFORE,
+def test_values_from_files_are_left_to_spring_unless_the_kit_would_replace_them(carry):
+    properties = {
+        "spring.profiles.active": "live,eu",
+        "management.server.port": "9090",
+        "server.servlet.session.timeout": "4h",
         "server.servlet.context-path": "/shop",
-        "spring.autoconfigure.exclude": "a.B,c.D",
-        "spring.flyway.enabled": "false",
+        "server.forward-headers-strategy": "framework",
+        "spring.jpa.hibernate.ddl-auto": "update",
     }
-    assert carried.settings["app_java_opts"] == (
-        f"-Dspring.config.location={DEFAULT_LOCATIONS},optional:file:/etc/shop/more.yml"
-    )
-    assert "/etc/shop/more.yml on the server" in str(carried.notes)
-    assert "application-test.yml" not in str(carried.notes)
-
-
-IMPORTED = "server.servlet.session.timeout=2h\nserver.forward-headers-strategy=framework"
+    carried = carry(java(), properties, packaged="server.servlet.session.timeout=5m")
+    assert carried.settings["spring_profiles"] == "live,eu"
+    assert "session_timeout" not in carried.settings
+    assert carried.properties == {"management.server.port": "8083"}
+    assert not carried.files and not carried.variables and not carried.to_do
 
 
 @pytest.mark.parametrize(
-    ("location", "path"),
+    ("sessions", "timeout"), [("memory", "2h"), (REDIS_SESSIONS, "365d")], ids=["memory", "redis"]
+)
+def test_timeout_of_a_launch_option_becomes_the_setting(carry, sessions, timeout):
+    properties = {"server.servlet.session.timeout": "7200", "spring.session.timeout": "-1"}
+    process = java("-jar shop.jar --server.servlet.session.timeout=7200")
+    assert carry(process, properties, sessions).settings["session_timeout"] == timeout
+
+
+@pytest.mark.parametrize("name", ["location", "additional-location"])
+@pytest.mark.parametrize(
+    ("command", "variable"),
     [
-        ("optional:file:./first.properties,optional:file:./gone.properties", "first.properties"),
-        ("first.properties", "config/first.properties"),
-        ("../keys/first.properties", "keys/first.properties"),
-        ("file:./first.properties", "first-live.properties"),
-        ("optional:file:.env[.properties]", ".env"),
-        ("file:${user.home}/shop/first.properties", "first.properties"),
-        (f"file://{HOME}/more/", "more/application.properties"),
+        ("-jar shop.jar --spring.config.{}=classpath:/live.yml", "SPRING_CONFIG_{}=overridden"),
+        ("-Dspring.config.{}=classpath:/live.yml -jar shop.jar", ""),
+        ("-jar shop.jar", "SPRING_CONFIG_{}=classpath:/live.yml"),
     ],
 )
-def test_imports_are_followed(carry, location, path):
-    importing = f"spring.config.import={location}\nserver.servlet.session.timeout=1m"
-    files = {
-        # The import of a profile that isn't active must not hide the other one.
-        f"{HOME}/config/application-dev.properties": importing,
-        f"{HOME}/config/application-live.properties": importing,
-        f"{HOME}/{path}": f"{IMPORTED}\nspring.config.import=file:{HOME}/config/",
-    }
-    carried = carry(java("-jar shop.jar --spring.profiles.active=live"), files)
-    assert carried.settings["session_timeout"] == "2h"
-    assert carried.properties == {"server.forward-headers-strategy": "framework"}
-    assert f"{HOME}/{path}" in str(carried.notes)
+def test_locations_reach_the_new_jvm_before_it_reads_a_file(carry, name, command, variable):
+    variables = (variable.format(name.upper().replace("-", "")),)
+    carried = carry(java(command.format(name), environment=variables))
+    assert carried.settings["app_java_opts"] == f"-Dspring.config.{name}=classpath:/live.yml"
+    assert carried.properties == AS_BEFORE and not carried.variables
 
 
-def test_jar_imports_its_redis_from_a_tree_and_more_from_elsewhere(carry):
-    files = {"/etc/keys/spring.data.redis/password": "secret\n", "/etc/keys/other": "a"}
-    packaged = "spring.config.import=configtree:/etc/keys/,optional:configserver:http://localhost"
-    carried = carry(java(), files, REDIS_SESSIONS, packaged)
-    assert carried.variables == {carried.settings["redis_password_from"]: "secret"}
-    assert "imports properties from configserver" in str(carried.notes)
-
-
-def test_own_location_and_name_replace_the_usual_ones(carry):
-    files = {"/etc/shop/shop.properties": IMPORTED, f"{HOME}/shop.yml": "spring.cache.type: none"}
-    variables = ("SPRING_CONFIG_LOCATION=/etc/shop/",)
-    carried = carry(java("-jar shop.jar --spring.config.name=shop", environment=variables), files)
+def test_arguments_still_override_an_import(carry):
+    excluded = f"--spring.autoconfigure.exclude=a.B,{REDIS_AUTO_CONFIGURATIONS[0]}"
+    carried = carry(java(f"-jar shop.jar --spring.config.import=a.yml --shop.mode=b {excluded}"))
     assert carried.settings["app_java_opts"] == (
-        "-Dspring.config.location=/etc/shop/ -Dspring.config.name=shop"
+        "-Dspring.config.import=a.yml -Dshop.mode=b -Dspring.autoconfigure.exclude=a.B"
     )
-    assert carried.properties == {"server.forward-headers-strategy": "framework"}
-    assert not carried.variables
+
+
+@pytest.mark.parametrize(
+    ("options", "packaged", "real", "copied"),
+    [
+        ("", "create", "validate", "validate"),
+        ("", "", "create-drop", "create-drop"),
+        ("--spring.config.name=live", "create", "validate", None),
+    ],
+)
+def test_deploy_learns_whether_the_app_drops_its_schema(carry, options, packaged, real, copied):
+    name = "spring.jpa.hibernate.ddl-auto"
+    carried = carry(java(f"-jar shop.jar {options}"), {name: real}, packaged=f"{name}={packaged}")
+    assert carried.properties.get(name) == copied
+
+
+def test_nothing_is_guessed_if_spring_does_not_answer(carry):
+    carried = carry(java(), sessions="", packaged="spring.profiles.active=dev")
+    assert "spring_profiles" not in carried.settings and not carried.properties
+    assert "ConnectException" in carried.to_do[0] and "session_namespace" in carried.to_do[0]
+
+
+@pytest.mark.parametrize(
+    ("imports", "is_named"),
+    [("a.yml,optional:configserver:http://localhost", True), ("optional:file:a.yml", False)],
+)
+def test_import_that_needs_the_network_is_named(carry, imports, is_named):
+    to_do = carry(java(), {"spring.config.import": imports}).to_do
+    assert ["configserver" in each for each in to_do] == [True] * is_named
 
 
 def test_options_count_wherever_java_takes_them_from(carry):
     variables = ("JAVA_TOOL_OPTIONS=-Dserver.port=8080 -Xss1m", "JDK_JAVA_OPTIONS=-Dshop.name=a")
     command = "-jar -Dspring.profiles.active=live @options shop.jar --shop.name=b --shop.name=c"
     carried = carry(java(command, environment=variables, option_files=(("options", "-Xmx1g"),)))
-    expected = {"spring_profiles": "live", "app_java_opts": "-Xss1m -Xmx1g"}
-    assert expected.items() <= carried.settings.items()
+    assert carried.settings["app_java_opts"] == "-Xss1m -Xmx1g"
     assert carried.properties["shop.name"] == "b,c" and not carried.variables
 
 
-def test_redis_is_used_as_it_is(carry):
-    variables = ("SPRING_DATA_REDIS_URL=redis://shop:p%40ss@10.0.0.9:6380",)
-    carried = carry(java(environment=variables), libraries=REDIS_SESSIONS)
+@pytest.mark.parametrize(("boot", "namespace"), [("3.5.0", "three"), ("4.1.0", "four")])
+def test_redis_is_used_as_it_is(carry, boot, namespace):
+    url = "redis://shop:p%40ss@10.0.0.9:6380"
+    properties = {
+        "spring.data.redis.url": url,
+        "spring.session.redis.namespace": "three",
+        "spring.session.data.redis.namespace": "four",
+    }
+    process = java(environment=(f"SPRING_DATA_REDIS_URL={url}",))
+    carried = carry(process, properties, REDIS_SESSIONS, boot=boot)
     expected = {
         "session_profile": "clustered",
         "redis_address": "10.0.0.9",
         "redis_port": 6380,
         "redis_user": "shop",
+        "session_namespace": namespace,
     }
     assert expected.items() <= carried.settings.items()
     assert carried.variables == {carried.settings["redis_password_from"]: "p@ss"}
 
 
-def test_other_redis_database_is_listed(carry):
-    carried = carry(java("-jar shop.jar --spring.data.redis.database=3"), libraries=REDIS_SESSIONS)
+@pytest.mark.parametrize(("name", "value"), [("database", "3"), ("url", "redis://localhost/3")])
+def test_other_redis_database_is_listed(carry, name, value):
+    carried = carry(java(), {f"spring.data.redis.{name}": value}, REDIS_SESSIONS)
     assert "another Redis database than 0" in carried.to_do[0]
 
 

@@ -6,6 +6,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.ClassUtils;
 import sessioncluster.library.copying.Heap;
 import sessioncluster.library.hooks.JvmState;
+import sessioncluster.library.hooks.PropertyQuery;
 import sessioncluster.library.hooks.SpringHooks;
 import sessioncluster.library.hooks.UnusedRedisBeans;
 import sessioncluster.library.slot.Hook;
@@ -25,6 +26,10 @@ public final class Start implements ApplicationContextInitializer<ConfigurableAp
 
     @Override
     public void initialize(ConfigurableApplicationContext context) {
+        if (PropertyQuery.isAsked()) {
+            PropertyQuery.answerIn(context);
+            return;
+        }
         JVM.slot.attempt(Hook.SPRING, Hook.SPRING.task, () -> {
             JVM.copying.code.addCaller();
             JVM.copying.singletons.add(context);
