@@ -147,7 +147,7 @@ def _problem(path: str, use: Use, settings: AppSettings) -> str | None:
     paths = settings.paths
     if _is_in(path, *PRIVATE_TEMPORARY):
         is_enough = use in (Use.WRITES_FILE, Use.WRITES_FOLDER)
-        return None if is_enough else "but the app gets its own /tmp, which is empty at each start"
+        return None if is_enough else "but the app gets its own /tmp, whose old files are deleted"
     own = (paths.app_state, paths.app_logs, paths.app_cache, "/dev", "/proc")
     if settings.app_user or _is_in(path, *own, *settings.app_folders, *settings.adopt_folders):
         return None

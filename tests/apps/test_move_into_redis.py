@@ -341,6 +341,20 @@ def test_oauth2_tokens_outside_the_sessions_prevent_the_move_but_not_the_test(tm
             assert not swap.is_in_redis(visitor)
 
 
+@pytest.mark.thorough
+@pytest.mark.parametrize("boot", ["2.7", "4"])
+def test_inspection_counts_the_visitors_whose_tokens_a_restart_would_lose(tmp_path, boot):
+    client = "--spring.security.oauth2.client.registration.github.client-id=unused"
+    with (
+        local_swap(tmp_path, counter_jar(boot), client) as (swap, _),
+        swap.running(Profile.STICKY, OLD_ID) as url,
+    ):
+        visitor = Visitor(url, "ada")
+        for grant, count in (("client_credentials", 0), ("authorization_code", 1)):
+            assert visitor.ask(url, f"/authorize?grant={grant}").status_code == 200
+            assert f"tokens {count}" in swap.inspect()
+
+
 def test_rollback_in_place_leaves_out_only_the_sessions_that_redis_cannot_store(tmp_path):
     with local_swap(tmp_path, counter_jar("2.7")) as (swap, _):
         with swap.running(Profile.STICKY, OLD_ID) as url:

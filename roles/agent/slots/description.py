@@ -64,7 +64,9 @@ def broken_hooks(files: Files, slot: HostSlot) -> list[str]:
 
 def read_faults(files: Files, slot: HostSlot) -> list[str]:
     """Return why the JVM has failed to read sessions in Redis, such as "shop.Cart:-42"."""
-    return re.findall(r"^unreadable ([\w.$:-]+)\n", description_text(files, slot), re.MULTILINE | re.ASCII)
+    return re.findall(
+        r"^unreadable ([\w.$:-]+)\n", description_text(files, slot), re.MULTILINE | re.ASCII
+    )
 
 
 def follows_orders(files: Files, slot: HostSlot) -> bool:

@@ -63,8 +63,8 @@ def announced_app_user(run: Run) -> Iterator[str]:
     if old_users and settings.app_user:
         yield (
             f"The app runs as {settings.app_user} in {settings.working_directory}, without a "
-            "sandbox, and reads its files there. It gets an empty /tmp and /var/tmp of its own at "
-            f"each start, and the supplementary group {settings.app_name}."
+            "sandbox, and reads its files there. It gets a /tmp and /var/tmp of its own, "
+            f"and the supplementary group {settings.app_name}."
         )
     if any(old_users):
         yield (

@@ -204,8 +204,8 @@ class TestOneServer:
         assert "Port 9999" in outcome.output and ports(rig) == before
 
     def test_host_restores_the_release_if_the_run_dies_in_a_restart_in_place(self, rig, tmp_path):
-        # Two instances would share the app's files.
-        rig.run("app1", f"touch /var/lib/{APP}/upload")
+        # Two instances would share this H2 database.
+        rig.run("app1", f"echo H:2, >/var/lib/{APP}/shop.mv.db")
         with regulars(rig) as visitors:
             before = ports(rig)
             rig.deploy_well(STICKY, "release_label=files")

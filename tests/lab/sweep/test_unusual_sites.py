@@ -171,7 +171,7 @@ class TestWarWithAnotherJava:
         assert "Permission denied" in rig.run("app1", RUN_FROM_TMP)
         assert self.run_as_app(rig, RUN_FROM_TMP).strip() == "ran"
 
-    def test_restart_uses_the_archive_keeps_the_folders_and_empties_tmp(self, rig):
+    def test_restart_uses_the_archive_and_keeps_the_folders_and_tmp(self, rig):
         kept = f"{LOGS}/kept {STATE}/kept {CACHE}/kept"
         count_starts = f"grep -c 'Started ImageStudio' {STATE}/logs/app.log"
         starts = int(rig.run("app1", count_starts))
@@ -180,7 +180,7 @@ class TestWarWithAnotherJava:
         wait_until(lambda: int(rig.run("app1", count_starts)) == starts + 1)
         assert "/app.jsa" in rig.run("app1", f"cat /proc/{rig.started()['app1']}/maps")
         self.run_as_app(rig, f"ls {kept}")
-        assert not {"it", "left"} & set(self.run_as_app(rig, "ls /tmp /var/tmp").split())
+        assert {"it", "left"} <= set(self.run_as_app(rig, "ls /tmp /var/tmp").split())
 
 
 OWN_PROPERTIES = {

@@ -22,11 +22,8 @@ def test_slots_of_different_users_share_no_sessions():
     assert offer(server.machine, giver, ends_unmovable=False) is None
 
 
-def test_log_file_is_noticed_wherever_the_app_has_it(monkeypatch):
+def test_facts_name_the_user_of_the_active_slot():
     server = LoneServer()
     server.release("blue", "old")
-    opened = ["/tmp/own.log", "/home/ubuntu/shop/key.pem", "/home/ubuntu/shop/shop.log"]
-    monkeypatch.setattr(server.machine.processes, "open_files", lambda process: opened)
-    assert server.facts().log_file == ""
     run_as(server, "blue", "ubuntu")
-    assert (server.facts().log_file, server.facts().running_user) == (opened[-1], "ubuntu")
+    assert server.facts().running_user == "ubuntu"

@@ -47,7 +47,7 @@ def test_advised_folder_allows_the_path(found, name, value, folder, is_certain):
     ("name", "value", "phrase"),
     [
         (KEY_STORE, "file:/home/ubuntu/bank.p12", "hides home folders from the app. Add the file"),
-        (URL, "jdbc:h2:${java.io.tmpdir}/shop", "empty at each start. Set a path in /var/lib/shop"),
+        (URL, "jdbc:h2:${java.io.tmpdir}/shop", "are deleted. Set a path in /var/lib/shop"),
         (LOG, "/var/log/shop.log", "let the app write. Set a path in"),
     ],
 )

@@ -82,7 +82,7 @@ def test_server_without_the_user_is_refused(monkeypatch):
     ("running", "app_user", "expected"),
     [
         ("", "", []),
-        ("", "ubuntu", ["empty /tmp"]),
+        ("", "ubuntu", ["/tmp"]),
         ("ubuntu", "ubuntu:www", []),
         ("ubuntu", "", ["user changes"]),
         ("root", "root", ["runs as root (app_user)"]),

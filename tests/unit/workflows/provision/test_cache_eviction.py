@@ -26,9 +26,9 @@ def prefixes_of(settings, own_data=None):
 
 @pytest.mark.parametrize("namespace", ["spring:session", "geocache:session"])
 def test_only_cache_entries_are_deleted(namespace, tmp_path):
-    own_prefixes = ["products::", "PageCache:", "locks:"]
+    own_prefixes = ["products::", "PageCache:", "locks::"]
     settings = cluster(session_namespace=namespace, redis_key_prefixes=own_prefixes).settings
-    caches = prefixes_of(settings)
+    caches = prefixes_of(settings, OwnData(frozenset(["products::", "PageCache:"])))
     prefixes = [f"{namespace}:sessions:", *own_prefixes]
 
     with local_redis(settings, tmp_path) as redis:
@@ -64,14 +64,12 @@ def test_full_redis_without_cache_entries_may_evict_sessions(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("prefixes", "own_data"),
-    [([], OwnData(frozenset(["products::"]))), (["products::", "locks:", "orders::7:"], None)],
-    ids=["only app", "listed"],
+    "prefixes", [[], ["products::", "locks:", "orders::7:"]], ids=["only app", "listed"]
 )
-def test_full_redis_gives_up_caches_then_sessions_and_nothing_else(prefixes, own_data, tmp_path):
+def test_full_redis_gives_up_caches_then_sessions_and_nothing_else(prefixes, tmp_path):
     settings = cluster(redis_key_prefixes=prefixes).settings
     sessions = "spring:session:sessions:"
-    words = prefixes_of(settings, own_data)
+    words = prefixes_of(settings, OwnData(frozenset(["products::"])))
 
     def left_under(limit):
         redis.ask("config", "set", "maxmemory", limit, "maxmemory-policy", "noeviction")
@@ -96,15 +94,15 @@ def test_full_redis_gives_up_caches_then_sessions_and_nothing_else(prefixes, own
         assert left_under("2mb") == [0, 0, 30, 30, 1]
 
 
-def test_eviction_and_rollback_agree_on_what_a_cache_is(tmp_path):
-    own = ["cache:", "cache:locks:", "CacheLock:", "blocks::", "blocks::jobs:", "a:", "a:cache:"]
+def test_listed_prefix_inside_a_cache_is_spared_and_unlisted_cache_is_not_touched(tmp_path):
+    own = ["cache:", "cache:blocks::", "blocks::", "blocks::jobs:"]
     settings = cluster(redis_key_prefixes=own).settings
-    caches = prefixes_of(settings)
-    prefixes = [settings.session_keys, *own]
+    caches = prefixes_of(settings, OwnData(frozenset(["cache:blocks::", "blocks::", "theirs::"])))
+    prefixes = [settings.session_keys, *own, "theirs::"]
     with local_redis(settings, tmp_path) as redis:
         for prefix in prefixes:
             redis.ask("eval", FILL, "0", prefix)
         redis.ask("config", "set", "maxmemory", "8mb", "maxmemory-policy", "noeviction")
         redis.ask("eval", KEEP_ROOM, "0", *caches)
         evicted = [p for p in prefixes if len(redis.ask("keys", f"{p}[0-9]*").split()) < 30]
-    assert evicted == settings.cache_prefixes == ["cache:", "blocks::", "a:cache:"]
+    assert evicted == ["cache:blocks::", "blocks::"]

@@ -5,6 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.redis.users import cache_prefixes
 from roles.agent.slots.facts import Revision
 from roles.app.artifact import read_artifact
 from roles.app.caches import CacheCode
@@ -109,6 +110,30 @@ def test_only_keys_that_surely_are_caches_are_emptied(deploy, properties, caches
     assert bool(redis_warnings(run.decision.artifact, run.settings)) == (not caches)
 
 
+@pytest.mark.parametrize(
+    ("computes_keys", "properties", "caches"),
+    [
+        (False, {"redis.key-prefix": "cache:"}, ["cache:blocks::"]),
+        (True, {}, ["cache:blocks:"]),
+        (True, {"cache-names": "rates"}, ["cache:blocks:", "rates::"]),
+    ],
+)
+def test_listed_prefix_is_a_cache_only_if_the_app_declares_it(
+    deploy, computes_keys, properties, caches
+):
+    code = CacheCode(
+        True, frozenset(["blocks"]), key_prefixes=None if computes_keys else frozenset()
+    )
+    run = deploy(
+        RedisCode(caches=code),
+        redis=[NEIGHBOUR],
+        redis_key_prefixes=["locks::", "cache:blocks:", "cache:noblocks:", "rates::"],
+        spring_properties={f"spring.cache.{name}": value for name, value in properties.items()},
+    )
+    rights = desired_redis(run.redis, run.cluster.redis[0]).rights
+    assert run.cache_prefixes() == cache_prefixes(f"user site on {rights}") == caches
+
+
 def test_rights_and_caches_last_while_a_stored_revision_needs_them(deploy):
     assert keys(deploy(redis=[OWNER], app=[STORED])) == [SESSIONS, "rates::*", "*"]
     assert keys(deploy(CACHING, app=[STORED])) == [SESSIONS, "prices::*", "rates::*", "*"]
@@ -116,13 +141,14 @@ def test_rights_and_caches_last_while_a_stored_revision_needs_them(deploy):
     assert keys(deploy(redis=[OWNER])) == [SESSIONS]
 
 
-def test_revision_records_its_caches_for_a_rollback_without_the_jar(deploy, host):
-    run = deploy(CACHING)
+@pytest.mark.parametrize("data", [{}, {"redis_key_prefixes": ["prices::", "locks::"]}])
+def test_revision_records_its_caches_for_a_rollback_without_the_jar(deploy, host, data):
+    run = deploy(CACHING, **data)
     environment = run.decision.revision_files(run.cluster.app[0])["environment"]
     for name, text in {"environment": environment, "release": "r1", "fingerprint": "f1"}.items():
         host.write(f"state/revisions/r1.1/{name}", f"{text}\n")
     stored = f"redis_data_of r1.1 {host.facts().redis_data_of['r1.1']}"
-    assert deploy(app=[stored], work="rollback").cache_prefixes() == ["prices::"]
+    assert deploy(app=[stored], work="rollback", **data).cache_prefixes() == ["prices::"]
 
 
 @pytest.mark.parametrize(("stored", "is_closed"), [([STORED], False), ([], True)])

@@ -1,13 +1,17 @@
 """The state of each app server, from the facts and the configuration."""
 
 import re
+from dataclasses import replace
 from pathlib import Path
+from time import time
 
 import pytest
 
 from roles.agent.slots.fingerprint import app_fingerprint
 from roles.engine.errors import RefusedError
 from session_cluster.commands.deploy.rollout import new_rollout
+from session_cluster.rollout.plan.actions import Action
+from session_cluster.rollout.plan.model import AFTER_LINGER, Step
 from session_cluster.shared.run.run import Run
 from tests.unit.doubles.answering_hosts import AnsweringHosts
 from tests.unit.doubles.examples import RUNNING
@@ -69,7 +73,7 @@ def test_second_jvm_needs_memory_for_as_long_as_both_run(
 
 
 @pytest.mark.parametrize(
-    ("fact", "method"), [("log_file", "blue-green"), ("state_file", "in place")]
+    ("fact", "method"), [("log_file", "blue-green"), ("database_file", "in place")]
 )
 def test_only_a_file_that_is_no_log_may_cost_sessions(hosts, fact, method):
     running = [line for line in RUNNING if not line.startswith(("blue_sessions", "blue_unsav"))]
@@ -80,6 +84,25 @@ def test_only_a_file_that_is_no_log_may_cost_sessions(hosts, fact, method):
     server = rollout.site.servers[0]
     assert list(rollout.plan.methods) == [method]
     assert re.search("/var/lib/shop/a .*side_by_side", server.obstacle or server.drawback)
+
+
+def test_upload_in_the_state_folder_needs_no_restart_in_place(hosts):
+    upload = "state_file /var/lib/shop/a.png"
+    hosts.all_facts["app1"] = ["available_mb 9000", upload, *FRESH_HOST.splitlines(), *RUNNING]
+    run = hosts.run(session_profile="sticky", without="app2")
+    assert list(new_rollout(run).plan.methods) == ["blue-green"]
+
+
+def test_linger_ends_by_the_clock_of_the_hosts(hosts):
+    then = int(time()) - 7200
+    draining = ["green_state draining", f"green_until {then + 600}"]
+    hosts.all_facts["app1"] = [f"host_time {then}", *draining, *FRESH_HOST.splitlines(), *RUNNING]
+    rollout = new_rollout(hosts.run(session_profile="sticky", without="app2", linger="1h"))
+    slot = rollout.site.slots[1]
+    assert slot.until == then + 600 and rollout.site.now == pytest.approx(then, abs=60)
+    rollout.router.begin_linger(Step(Action.ROUTE), rollout.plan)
+    timed = rollout.router.timed(replace(slot, until=AFTER_LINGER))
+    assert timed.until == pytest.approx(then + 3600, abs=60)
 
 
 @pytest.mark.parametrize(

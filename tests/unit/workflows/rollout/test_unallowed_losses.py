@@ -25,9 +25,11 @@ from session_cluster.rollout.returning.promises import reason_to_tolerate_loss
 from tests.advice import command_in, settings_in
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
+from tests.unit.doubles.lone_server import LoneServer
 from tests.unit.doubles.mocked_rollout import checks_for, rollout_for
 from tests.unit.doubles.replies import printed
 from tests.unit.doubles.role import FRESH_HOST
+from tests.unit.doubles.tomcat import App
 from tests.unit.workflows.rollout.model import PORTS
 from tests.unit.workflows.rollout.test_planner import plan, site_after, with_slots
 
@@ -63,7 +65,7 @@ def deploy(hosts, tmp_path):
     ("facts", "data", "cause"),
     [
         (SMALL, {}, "MB of memory are needed"),
-        ([*SMALL, "state_file /var/lib/shop/a.png"], {}, "/var/lib/shop/a.png"),
+        ([*SMALL, "database_file /var/lib/shop/a.db"], {}, "/var/lib/shop/a.db"),
         (SMALL, {"restarts": "in_place"}, 'restarts is "in_place"'),
     ],
 )
@@ -78,6 +80,26 @@ def test_deploy_is_refused_with_the_cause_and_a_way_out(deploy, facts, data, cau
 def test_restart_that_keeps_all_sessions_needs_no_permission(deploy):
     run = deploy(SMALL, SlotInspection(unsaveable=0))
     assert Method.IN_PLACE in new_rollout(run).plan.methods
+
+
+def test_restart_that_loses_oauth2_tokens_is_refused(deploy):
+    found = SlotInspection(unsaveable=0, reason_to_stay="OAuth2 tokens", with_tokens=2)
+    with pytest.raises(RefusedError, match=r"2 on app1 \(blue\): OAuth2 tokens"):
+        deploy(SMALL, found)
+    deploy(SMALL, found, allow_session_loss=True)
+    deploy(SMALL, found._replace(with_tokens=0))
+
+
+@pytest.mark.parametrize(("line", "count"), [("", 3), ("tokens 1\n", 1), ("tokens 9\n", 3)])
+def test_every_session_has_tokens_unless_the_jvm_counts_fewer(line, count):
+    server = LoneServer()
+    server.release("blue", "1", app=App(keeps_tokens=True))
+    server.visit("blue", 3)
+    answer = f"{server.layout.slot_runtime}@blue/inspection"
+    server.clock.before_waiting.append(
+        lambda: server.files.write(answer, server.files.text(answer) + line)
+    )
+    assert server.inspected_facts("sticky").slot("active").with_tokens == count
 
 
 def test_restart_of_a_jvm_whose_sessions_are_unknown_is_refused(deploy):

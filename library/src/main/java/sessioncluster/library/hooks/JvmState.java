@@ -34,9 +34,8 @@ public final class JvmState {
     // memory, or `receiver` if it uses Spring Session.
     volatile Swap swap;
     volatile MoveReceiver receiver;
-    // A message that explains why this app's sessions must not move to another JVM, or empty if they may move. The
-    // message is set if the app keeps OAuth2 tokens in memory outside the sessions, where a move would lose them.
-    volatile Optional<String> reasonToStay = Optional.empty();
+    // The bean that keeps OAuth2 tokens in memory outside the sessions, where a move or a restart would lose them.
+    volatile Optional<Object> tokenService = Optional.empty();
     private final AtomicBoolean hasWebServer = new AtomicBoolean();
 
     public JvmState(Map<String, String> variables, Heap heap) {
@@ -45,6 +44,12 @@ public final class JvmState {
         copying = new CopyContext(heap);
         prefixes = new IdPrefixes(slot.moveOrderFile().map(order -> Path.of(order + ".prefixes")));
         slot.runtimeFolder().ifPresent(folder -> threadReport.start(Path.of(folder + ".suspect"), folder.resolve("threads")));
+    }
+
+    /** Returns why this app's sessions must not move to another JVM, or empty if they may move. */
+    Optional<String> reasonToStay() {
+        return tokenService.map(service -> "the app keeps OAuth2 tokens in memory, outside the sessions. "
+                + "Define an HttpSessionOAuth2AuthorizedClientRepository or JdbcOAuth2AuthorizedClientService bean");
     }
 
     TomcatSessions sessionsOf(Manager manager) {

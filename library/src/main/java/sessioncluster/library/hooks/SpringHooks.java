@@ -216,10 +216,9 @@ public final class SpringHooks implements BeanPostProcessor, ApplicationListener
             // The OAuth2 tokens are stored in the sessions, so moving the sessions to another JVM loses no tokens.
             // Spring Boot still creates an unused in-memory token service. The flag makes the next branch ignore it.
             areClientsInSession = true;
-            jvm.reasonToStay = Optional.empty();
+            jvm.tokenService = Optional.empty();
         } else if (hasClientsInMemory.test(bean) && !areClientsInSession) {
-            jvm.reasonToStay = Optional.of("the app keeps OAuth2 tokens in memory, outside the sessions. "
-                    + "Define an HttpSessionOAuth2AuthorizedClientRepository or JdbcOAuth2AuthorizedClientService bean");
+            jvm.tokenService = Optional.of(bean);
         }
     }
 }

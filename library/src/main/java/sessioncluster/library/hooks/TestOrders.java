@@ -80,7 +80,7 @@ final class TestOrders {
     }
 
     private String keep(String order, OpenRequests.Open open, Session session) {
-        if (open == null || session == null || jvm.reasonToStay.isPresent() || jvm.slot.report.hidden().isPresent()) {
+        if (open == null || session == null || jvm.reasonToStay().isPresent() || jvm.slot.report.hidden().isPresent()) {
             return "";
         }
         // The check below accepts only sessions that are marked as test sessions. A session normally gets that mark at

@@ -157,7 +157,8 @@ final class TomcatHooks implements LifecycleListener {
         });
         jvm.logins.registerAllOf(manager);
         if (inspects) {
-            new InspectionPoller(tomcat, slot.runtimeFolder().get()).start(jvm.swap == null ? () -> { } : jvm.swap::wakeIfOrdered);
+            new InspectionPoller(tomcat, this::tokenLine, slot.runtimeFolder().get())
+                    .start(jvm.swap == null ? () -> { } : jvm.swap::wakeIfOrdered);
             slot.description.addFlag("inspects");
         }
         slot.report.show(() -> reportLines(manager, saves));
@@ -177,11 +178,19 @@ final class TomcatHooks implements LifecycleListener {
         return jvm.visitors.tests() == 0 ? "" : "tests " + jvm.visitors.tests() + "\n";
     }
 
+    /** Without this line, the kit assumes that every session has tokens if the report says that they must stay. */
+    private String tokenLine() {
+        StringBuilder line = new StringBuilder();
+        jvm.tokenService.ifPresent(service ->
+                Tasks.attempt("count the OAuth2 tokens", () -> line.append("tokens " + OAuth2Tokens.countOwners(service) + "\n")));
+        return line.toString();
+    }
+
     private String handoverLines(Manager manager) {
         if (handover == null) {
             return "";
         }
-        String ability = jvm.reasonToStay.map(reason -> "stays " + reason).orElse(jvm.swap == null ? "handover 2" : "handover 2\ngives 1");
+        String ability = jvm.reasonToStay().map(reason -> "stays " + reason).orElse(jvm.swap == null ? "handover 2" : "handover 2\ngives 1");
         return "visitors " + jvm.visitors.count(manager) + "\n" + ability + "\n";
     }
 

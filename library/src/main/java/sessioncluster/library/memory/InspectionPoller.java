@@ -2,6 +2,7 @@ package sessioncluster.library.memory;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.Supplier;
 import sessioncluster.library.support.Tasks;
 import sessioncluster.library.support.TextFiles;
 
@@ -13,12 +14,15 @@ import sessioncluster.library.support.TextFiles;
 public final class InspectionPoller {
 
     private final TomcatSessions tomcat;
+    private final Supplier<String> otherLines;
     private final Path questionFile;
     private final Path answerFile;
     private String answered;
 
-    public InspectionPoller(TomcatSessions tomcat, Path folder) {
+    /** `otherLines` describes what a restart would lose outside the sessions. */
+    public InspectionPoller(TomcatSessions tomcat, Supplier<String> otherLines, Path folder) {
         this.tomcat = tomcat;
+        this.otherLines = otherLines;
         questionFile = Path.of(folder + ".inspect");
         answerFile = folder.resolve("inspection");
     }
@@ -38,7 +42,7 @@ public final class InspectionPoller {
         if (!question.isEmpty() && !question.equals(answered)) {
             answered = question;
             String result = new Inspection(tomcat, question.endsWith(" redis")).run();
-            TextFiles.replace(answerFile, question + "\n" + result);
+            TextFiles.replace(answerFile, question + "\n" + otherLines.get() + result);
         }
     }
 }

@@ -10,6 +10,8 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -19,9 +21,16 @@ import org.springframework.data.redis.serializer.RedisSerializer;
 import org.springframework.http.CacheControl;
 import org.springframework.http.ResponseEntity;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.config.oauth2.client.CommonOAuth2Provider;
+import org.springframework.security.core.Authentication;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
+import org.springframework.security.oauth2.client.OAuth2AuthorizedClient;
+import org.springframework.security.oauth2.client.OAuth2AuthorizedClientService;
+import org.springframework.security.oauth2.client.registration.ClientRegistration;
 import org.springframework.security.oauth2.client.web.HttpSessionOAuth2AuthorizedClientRepository;
+import org.springframework.security.oauth2.core.AuthorizationGrantType;
+import org.springframework.security.oauth2.core.OAuth2AccessToken;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.csrf.CsrfToken;
 import org.springframework.session.web.http.CookieSerializer;
@@ -48,6 +57,9 @@ public class Counter implements WebSocketConfigurer {
     private static final String THIS_JVM = UUID.randomUUID().toString();
 
     private final AtomicInteger requests = new AtomicInteger();
+
+    @Autowired
+    private ObjectProvider<OAuth2AuthorizedClientService> tokens;
 
     @Value("${edition:first}")
     private String edition;
@@ -144,6 +156,15 @@ public class Counter implements WebSocketConfigurer {
     @GetMapping("/token")
     String token(WebRequest request) {
         return ((CsrfToken) request.getAttribute("_csrf", WebRequest.SCOPE_REQUEST)).getToken();
+    }
+
+    /** Stores an OAuth2 token for the visitor, without asking a provider. */
+    @GetMapping("/authorize")
+    void authorize(@RequestParam("grant") String grant, Authentication user) {
+        ClientRegistration registration = CommonOAuth2Provider.GITHUB.getBuilder(grant).clientId("unused")
+                .authorizationGrantType(new AuthorizationGrantType(grant)).build();
+        OAuth2AccessToken token = new OAuth2AccessToken(OAuth2AccessToken.TokenType.BEARER, "token", null, null);
+        tokens.getObject().saveAuthorizedClient(new OAuth2AuthorizedClient(registration, user.getName(), token), user);
     }
 
     /** Keeps a text in the session, or with `lock` an object that can't be serialized; returns the attribute. */
