@@ -105,9 +105,11 @@ def test_init_adopt_changes_nothing_and_keeps_the_secrets_out_of_git(rig, shop, 
     assert {file.parts[:2] for file in with_secrets} == {("private", "production")}
     assert (folder / "private/production/.gitignore").read_text() == "*\n"
     assert "only-" not in output
+    settings = run_path(str(folder / "group_data/production.py"))
+    assert settings["session_namespace"] == "shop"
+    assert list(settings["spring_properties"]) == ["server.forward-headers-strategy"]
     # The lab's settings replace the options.
-    carried = run_path(str(folder / "group_data/production.py"))["app_java_opts"]
-    shop.add_settings(f'app_java_opts += " {carried}"', *PATIENT)
+    shop.add_settings(f'app_java_opts += " {settings["app_java_opts"]}"', *PATIENT)
 
 
 def test_old_shop_serves_on_if_the_new_app_cannot_read_its_sessions(shop):

@@ -36,9 +36,6 @@ while sleep 60; do :; done
 FILES = {
     "/srv/agent.sh": CI_AGENT,
     f"{HOME}/options": "-Dshop.name=from-the-file",
-    f"{HOME}/application.properties": "spring.config.import=first.properties,file:./link.yml",
-    f"{HOME}/first.properties": "server.forward-headers-strategy=framework",
-    "/root/private.yml": "server.servlet.context-path: /only-for-root",
     "/etc/systemd/system/shop.service.d/group.conf": "[Service]\nGroup=www-data",
 }
 NGINX_CONF = f"""user www-data;
@@ -99,7 +96,7 @@ class TestAppOfACiJob:
     def test_site_is_set_up_by_hand(self, rig):
         for path, text in FILES.items():
             put(rig, "app1", path, text)
-        rig.run("app1", f"install -D {JAVA} {OWN_JAVA}; ln -s /root/private.yml {HOME}/link.yml")
+        rig.run("app1", f"install -D {JAVA} {OWN_JAVA}")
         # shop.service is the CI agent here.
         start_app(rig, "app1", light_jar(rig.topology), "/bin/sh /srv/agent.sh")
         start_nginx(rig, "app1")
@@ -110,13 +107,12 @@ class TestAppOfACiJob:
 
         assert statuses(rig) == ["200"] * 3
 
-    def test_init_follows_options_and_imports_with_the_apps_permissions(self, shop):
+    def test_init_follows_the_options_into_their_file(self, shop):
         shop.init("--adopt")
 
         settings = (shop.kit.folder / "group_data/production.py").read_text()
-        for carried in ('spring_profiles = "live"', "-Dshop.name=from-the-file", '"framework"'):
+        for carried in ('spring_profiles = "live"', "-Dshop.name=from-the-file"):
             assert carried in settings
-        assert "only-for-root" not in settings
         shop.add_light_settings(java=OWN_JAVA)
 
     def test_missing_working_directory_is_refused(self, shop):
