@@ -5,6 +5,7 @@ from typing import Annotated, Literal
 
 from pydantic import Field, StringConstraints
 
+from roles.agent.limits import MOST_UPLOAD_MB
 from roles.engine.durations import Seconds, duration_for_spring, seconds_of
 from roles.engine.paths import AppPath, EnginePaths
 from roles.engine.setting_types import CookieName, RoleSettings, setting
@@ -17,11 +18,18 @@ HEADER_BUFFER_KB = 20
 HEADER_BUFFERS = 2
 # Tomcat's limit for request headers, which must fit the visitor's headers plus what nginx adds.
 MOST_REQUEST_HEADERS_KB = HEADER_BUFFERS * HEADER_BUFFER_KB + 4
-# The upload limit if neither the settings nor the app has a higher one, and the highest setting.
-UPLOAD_MB, MOST_UPLOAD_MB = 10, 1024
+# The upload limit if neither the settings nor the app has a higher one.
+UPLOAD_MB = 10
 # Added to the upload limit, to allow for the non-file fields of a multipart request.
 FORM_ALLOWANCE_MB = 1
 NAMESPACE_PATTERN = r"^[A-Za-z0-9:_-]+$"
+
+
+def app_upload_limit_mb(reported_mb: int) -> int:
+    """Return the upload limit for an app that has reported its largest request; 0 is unknown."""
+    # Never go below the default. nginx's limit applies to all requests, whereas each Spring
+    # property limits only one kind, such as forms.
+    return reported_mb if reported_mb > UPLOAD_MB + FORM_ALLOWANCE_MB else UPLOAD_MB
 
 
 class SiteSettings(RoleSettings):
@@ -44,7 +52,7 @@ class SiteSettings(RoleSettings):
 
     @property
     def session_timeout_seconds(self) -> int | None:
-        """None if each release has the timeout of its JAR; see `SlotFacts.session_seconds`."""
+        """None if each release has its own timeout; see `SlotFacts.reported`."""
         return int(seconds_of(self.session_timeout)) if self.session_timeout else None
 
 

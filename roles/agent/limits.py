@@ -84,3 +84,5 @@ MOST_REVISIONS = 50
 
 # Spring's session timeout, for a JVM whose environment has none.
 DEFAULT_SESSION_SECONDS = 1800
+# The highest upload_limit_mb, which also stands for an app's "unlimited".
+MOST_UPLOAD_MB = 1024

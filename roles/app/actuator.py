@@ -1,4 +1,7 @@
-"""Derives the URLs of the app's readiness check and of Actuator from the settings."""
+"""Derives the URLs of the app's readiness check and of Actuator from the settings.
+
+The paths count only until a JVM has reported its own (roles/agent/slots/reported.py).
+"""
 
 import re
 from collections.abc import Mapping
@@ -7,6 +10,7 @@ from typing import Annotated, Any
 
 from pydantic import BeforeValidator, StringConstraints
 
+from roles.agent.slots.reported import PATH
 from roles.app.spring import configured_values
 from roles.engine.errors import RefusedError
 from roles.engine.spelling import percent_encoded
@@ -17,8 +21,7 @@ PORT = "management.server.port"
 MANAGEMENT_CONTEXT_PATH = "management.server.base-path"
 ADDRESS = "management.server.address"
 BASE_PATH = "management.endpoints.web.base-path"
-# The Spring properties that affect the URL of the health checks. Most commands don't read the
-# app's JAR, so the `init` command copies these properties from the JAR into the kit's settings.
+# The Spring properties that affect the URL of the health checks.
 HEALTH_URL_PROPERTIES = (CONTEXT_PATH, SERVLET_PATH, PORT, MANAGEMENT_CONTEXT_PATH, BASE_PATH)
 LOOPBACK = "127.0.0.1"
 # The accepted values of management.server.address. The health checks connect to Actuator's separate
@@ -32,7 +35,6 @@ ReadinessPath = Annotated[
     BeforeValidator(percent_encoded),
 ]
 Properties = tuple[Mapping[str, Any], ...]
-PATH = re.compile(r"(/[A-Za-z0-9._~-]+)*")
 
 
 @dataclass(frozen=True)
@@ -41,8 +43,8 @@ class Actuator:
 
     `has_own_port` is true if Actuator listens on a different port from the site.
     `binds_to_loopback` is true if the kit binds that port to the loopback address, because the
-    operator has set no address. `site` is the path prefix of the site's pages, without a trailing
-    slash.
+    operator has set no address. `site` is the path prefix of the site's pages, which is the
+    `context_path` and the servlet's path. Neither has a trailing slash.
     """
 
     port: int
@@ -51,6 +53,7 @@ class Actuator:
     has_own_port: bool = False
     binds_to_loopback: bool = False
     site: str = ""
+    context_path: str = ""
 
     @property
     def urls(self) -> dict[str, str]:
@@ -66,14 +69,6 @@ class Actuator:
         }
 
 
-def path_on_site_port(url: str) -> str | None:
-    """Return the path of a URL from `Actuator.urls`, such as /actuator for ":8080/actuator".
-
-    Returns None if Actuator listens on a different port from the site.
-    """
-    return url[url.index("/") :] if url.startswith(":") and "/" in url else None
-
-
 def find_actuator(
     app_port: int, readiness_port: int | None, readiness_path: str, *properties: Mapping[str, Any]
 ) -> Actuator:
@@ -85,14 +80,9 @@ def find_actuator(
     port = _port(readiness_port, _configured(properties, PORT))
     has_own_port = port not in (None, app_port)
     base_path = _path(properties, BASE_PATH, "/actuator")
-    site = _path(properties, CONTEXT_PATH) + _path(properties, SERVLET_PATH)
+    context_path = _path(properties, CONTEXT_PATH)
+    site = context_path + _path(properties, SERVLET_PATH)
     prefix = _path(properties, MANAGEMENT_CONTEXT_PATH) if has_own_port else site
-    # The prefix computed above is wrong if the context path is only set inside the JAR. So prefer
-    # the prefix of readiness_path, if that setting names one of Actuator's health endpoints. For
-    # example, /shop/actuator/health has the prefix /shop.
-    health = re.match(rf"({PATH.pattern}?){re.escape(base_path)}/health(/|\?|$)", readiness_path)
-    if health and base_path:
-        prefix = health[1]
     if not base_path and not has_own_port:
         raise RefusedError(
             f"{BASE_PATH} is '/': nginx can't tell Actuator from the site there, so it can't keep "
@@ -104,7 +94,8 @@ def find_actuator(
         readiness=readiness_path or f"{prefix}{base_path}/health/readiness",
         has_own_port=has_own_port,
         binds_to_loopback=has_own_port and not _has_address(properties),
-        site=site if has_own_port else prefix,
+        site=site,
+        context_path=context_path,
     )
 
 

@@ -61,7 +61,7 @@ class AppFacts(DeployedApp, SystemFacts):
     @property
     def session_seconds(self) -> int:
         """The session timeout of the active slot."""
-        return self.slot("active").session_seconds
+        return self.slot("active").reported.session_seconds
 
     def with_inspection(self, inspections: Inspections) -> Self:
         """Return a copy of the facts, updated with the results of inspecting the sessions."""

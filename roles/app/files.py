@@ -17,20 +17,17 @@ from roles.agent.slots.environment_file import (
     READINESS,
     SECRETS,
     STATIC_FILES,
-    UPLOAD_LIMIT,
     Environment,
     environment_text,
 )
+from roles.agent.slots.jvm_limits import stop_seconds
 from roles.agent.slots.readiness import Readiness
 from roles.app.artifact import Artifact
 from roles.app.environment import Peers, app_environment
 from roles.app.folders import IN_A_HOME
 from roles.app.own_files import files_sum, read_app_files
-from roles.app.packaged_actuator import actuator_url
 from roles.app.paths import AppPaths
 from roles.app.settings import AppSettings
-from roles.app.spring import stop_seconds
-from roles.app.written_values import WrittenValues, written_values
 from roles.engine.agent import PYTHON, program, variables_of
 from roles.engine.installed_files import checksum
 from roles.engine.member import Member
@@ -97,10 +94,9 @@ def render_environment(
     notes = {
         PROFILE: settings.session_profile,
         READINESS: settings.actuator.urls["readiness"],
-        ACTUATOR: actuator_url(artifact, settings, secrets),
+        ACTUATOR: settings.actuator.urls["actuator"],
         APP_FILES: files_sum(read_app_files(settings.app_files)),
         STATIC_FILES: static,
-        UPLOAD_LIMIT: str(written_values(settings, artifact, secrets).upload_limit_mb),
         # A rollback keeps these, also if its settings or its machine no longer name them.
         SECRETS: " ".join(sorted(secrets)),
     }
@@ -134,11 +130,9 @@ def properties_text(properties: Mapping[Any, Any]) -> str:
     return f"# Made by the deploy.\n{text if properties else ''}"
 
 
-def render_unit(
-    settings: AppSettings, java: str, release: str, jar: str, written: WrittenValues | None = None
-) -> str:
+def render_unit(settings: AppSettings, java: str, release: str, jar: str) -> str:
     """Render a slot's systemd unit; `java` is the executable's path, `jar` the JAR's file name."""
-    paths, shutdown_seconds = settings.paths, (written or written_values(settings)).shutdown_seconds
+    paths, shutdown_seconds = settings.paths, settings.shutdown_seconds
     return render(
         "app/systemd/system/app@slot.service.j2",
         **paths.variables,

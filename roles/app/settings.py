@@ -14,7 +14,12 @@ from roles.app.folders import checked_folder, checked_working_directory
 from roles.app.jar_properties import active_properties
 from roles.app.own_files import configuration_in, read_app_files, read_env_file
 from roles.app.paths import AppPaths
-from roles.app.spring import application_json, canonical
+from roles.app.spring import (
+    SHUTDOWN_SECONDS,
+    application_json,
+    canonical,
+    configured_shutdown_seconds,
+)
 from roles.engine.durations import Seconds
 from roles.engine.local_paths import LocalFile
 from roles.engine.setting_types import (
@@ -219,6 +224,12 @@ class AppSettings(SiteSettings):
     @property
     def jar(self) -> Path:
         return only_match(Path(self.app_jar))
+
+    @property
+    def shutdown_seconds(self) -> int:
+        """The time for each phase of Spring's shutdown, unless a JVM reports a longer one."""
+        configured = configured_shutdown_seconds(*self.given_properties)
+        return SHUTDOWN_SECONDS if configured is None else configured
 
     @property
     def actuator(self) -> Actuator:

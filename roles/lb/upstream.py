@@ -52,7 +52,7 @@ class ProxiedApp:
     has_lasting_cookie: bool = False
     # Whether they mark it as Partitioned.
     has_partitioned_cookie: bool = False
-    # The session cookie's path and domain, if the operator's properties set them.
+    # The session cookie's path and domain, if the app's properties set them.
     cookie_path: str = ""
     cookie_domain: str = ""
     # The largest upload that the app accepts.

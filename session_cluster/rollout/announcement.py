@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
+from roles.agent.slots.names import second_port_of
 from roles.app.configuration import Configuration
 from roles.app.jobs import unlocked_jobs
 from roles.app.versions import with_version
@@ -85,6 +86,8 @@ class Announcer:
         facts = {slot: self.facts(self.cluster.member(slot.server)) for slot in slots}
         ports = sorted({str(s.port) for s in slots if facts[s].port not in (None, s.port)})
         how = f"{method} on {servers}{f', port {_names(ports)}' if ports else ''}"
+        if ports and (actuator := self._actuator_ports(slots)):
+            how += f", Actuator on port {_names(actuator)}"
         before = sorted({str(each.release) for each in facts.values()})
         if self.command.renews_passwords:
             return f"{new} gets a new Redis password, {how}"
@@ -92,6 +95,14 @@ class Announcer:
             return f"{new} gets {'earlier' if self.command.rolls_back else 'new'} settings, {how}"
         old = _names([with_version(each, self.versions()) for each in before])
         return f"{old} → {new}{' with its settings' if self.command.rolls_back else ''}, {how}"
+
+    def _actuator_ports(self, slots: Sequence[Slot]) -> list[str]:
+        """Return the slots' separate ports for Actuator, which alternate like the app's."""
+        settings = self.cluster.settings
+        if not settings.actuator.has_own_port:
+            return []
+        first, second = settings.actuator.port, second_port_of(settings.actuator.port)
+        return sorted({str(first if slot.port == settings.app_port else second) for slot in slots})
 
     def _settings(self, plan: Plan) -> Iterator[str]:
         settings, profile = self.cluster.settings, self.decision.profile

@@ -5,8 +5,9 @@ from dataclasses import replace
 from math import ceil
 
 from roles.agent.slots.facts import SlotFacts
+from roles.agent.slots.jvm_limits import shutdown_seconds_for, stop_seconds
 from roles.app.heap import heap_mb, heap_mb_with
-from roles.app.spring import shutdown_seconds_for, stop_seconds
+from roles.app.spring import configured_shutdown_seconds
 from roles.engine.member import Member
 from roles.redis.memory import stored_sessions
 from session_cluster.rollout.observing import START_MB
@@ -149,7 +150,10 @@ def _empty_move(run: Run, old: Slot, new: Slot) -> Move:
     facts, jvm = run.facts(member), _facts_of(run, old)
     jvms_mb = sum(each.mb for each in facts.slots if each.name in (old.name, new.name))
     heap = heap_mb(settings, facts.memory_mb)
-    stop = stop_seconds(run.decision.written.shutdown_seconds)
+    stop = stop_seconds(settings.shutdown_seconds)
+    if configured_shutdown_seconds(*settings.given_properties) is None:
+        # The new JVM has yet to report the app's own limit, so expect the running one's.
+        stop = max(stop, stop_seconds(jvm.reported.shutdown_seconds))
     return Move(
         host=old.server,
         is_in_place=old.key == new.key,

@@ -246,7 +246,7 @@ def slot_of(server: str, facts: AppFacts, found: SlotFacts, revision: str, now: 
             is_tested=found.is_tested_for_redis,
             kilobytes=found.kilobytes,
         ),
-        session_seconds=found.session_seconds,
+        session_seconds=found.reported.session_seconds,
         unwatched_since=facts.unwatched_since if found.state == "active" else 0,
     )
 

@@ -11,7 +11,7 @@ from time import time
 from typing import TypeVar
 
 from roles.agent.limits import DEFAULT_SESSION_SECONDS, LEAST_LINGER
-from roles.app.actuator import path_on_site_port
+from roles.agent.slots.reported import ReportedProperties
 from roles.app.environment import configured_cookie_value
 from roles.app.facts import AppFacts
 from roles.engine.durations import in_largest_unit, seconds_of
@@ -20,6 +20,7 @@ from roles.lb.cookies import CookieNames, SessionCookies, safe_cookie_attribute
 from roles.lb.steps import Routing
 from roles.lb.upstream import ProxiedApp
 from roles.profile import Profile
+from roles.site import app_upload_limit_mb
 from session_cluster.features.certificates.steps import tls_files
 from session_cluster.rollout.plan.actions import Action, Trait
 from session_cluster.rollout.plan.model import AFTER_LINGER, Plan, Slot, Step
@@ -72,6 +73,7 @@ class Router:
         # The name of the session cookie, by slot ID, for the slots that have passed their health
         # checks since the hosts' facts were read.
         self.accepted_cookies = run.record.cookies
+        self.reports = run.reports
         self._linger_ends = 0
 
     def begin_linger(self, route: Step, plan: Plan) -> None:
@@ -101,33 +103,26 @@ class Router:
 
     def proxied_app(self, is_final: bool, backends: Sequence[Backend] = ()) -> ProxiedApp:
         """Return what nginx's configuration needs to know about the app."""
-        settings = self.cluster.settings
+        settings, reports = self.reports.settings, self.reports.behind(backends, is_final)
         servers = [self.facts(server) for server in self.cluster.app]
         partitioned = configured_cookie_value(settings, "partitioned") or ""
+        upload_mb = max((each.upload_mb for each in reports), default=0)
         return ProxiedApp(
-            settings.actuator.site,
+            settings.actuator.context_path,
             self._cookie_names(servers),
             has_swapped=self._has_swapped(servers),
             has_lasting_cookie=(configured_cookie_value(settings, "max-age") or "-")[0] != "-",
             has_partitioned_cookie=partitioned.lower() == "true",
-            actuators=self._actuator_paths(servers, is_final, backends),
+            actuators=self._actuator_paths(reports),
             cookie_path=safe_cookie_attribute(configured_cookie_value(settings, "path")),
             cookie_domain=safe_cookie_attribute(configured_cookie_value(settings, "domain")),
-            upload_limit_mb=self.decision.upload_limit_mb,
+            upload_limit_mb=app_upload_limit_mb(upload_mb),
         )
 
-    def _actuator_paths(
-        self, servers: Sequence[AppFacts], is_final: bool, backends: Sequence[Backend]
-    ) -> set[str]:
-        """Return Actuator's path in the settings, and in each release that may get requests."""
-        urls = {self.cluster.settings.actuator.urls["actuator"], self.decision.actuator}
-        draining = {each.id for each in backends if each.state == "draining"}
-        for server in servers:
-            revisions = {slot.revision for slot in server.slots if slot.id in draining}
-            urls |= {each.actuator for each in server.revisions if each.name in revisions}
-            if not is_final:
-                urls.add(server.actuator or "")
-        return {path for url in urls if (path := path_on_site_port(url))}
+    def _actuator_paths(self, reports: Sequence[ReportedProperties]) -> set[str]:
+        actuator = self.cluster.settings.actuator
+        configured = set() if actuator.has_own_port else {actuator.base}
+        return configured | {each.actuator for each in reports if each.actuator}
 
     def can_delete_redis_cookie(self) -> bool:
         """Return whether browsers drop Spring Session's cookie when they get Tomcat's."""

@@ -4,7 +4,7 @@ The methods of `Actions` run on the app servers.
 """
 
 from collections.abc import Callable, Collection, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from time import time
 
@@ -47,6 +47,7 @@ class Runner:
     check_policy: CheckPolicy
     # The Unix time at which the sessions of a swap began to move.
     _move_began: float = 0.0
+    _loaded: Routing | None = None
 
     def take(self, step: Step) -> list[Problem]:
         if step.action.has(Trait.MOVES):
@@ -100,7 +101,9 @@ class Runner:
     def _route(self, step: Step) -> list[Problem]:
         if self.current.plan.begins_linger(step):
             self.router.begin_linger(step, self.current.plan)
-        problems = self.lbs.load(self.routing(step))
+        routing = self.routing(step)
+        problems = self.lbs.load(routing)
+        self._loaded = None if problems else routing
         self.progress.nginx_reloaded(self.observer.process_of)
         return problems
 
@@ -126,9 +129,25 @@ class Runner:
         # with a running app.
         declining = set() if self.is_recovery else keys_of(step.slots)
         moving = [slot for slot in step.slots if slot.takes_saved and slot.key in declining]
-        problems = self.into_redis.refusals(moving)
+        problems = self.into_redis.refusals(moving) or self._block_moved_actuator(step)
         problems = problems or self._act(Actions.accept, step.slots, declining)
         return refusals_as_failures(step, problems)
+
+    def _block_moved_actuator(self, accept: Step) -> list[Problem]:
+        """Reload nginx if a JVM that has restarted in place has Actuator at a new path.
+
+        If the run were killed before the next reload, visitors would reach the accepted JVM.
+        """
+        if not (loaded := self._loaded):
+            return []
+        is_holding = any(each.held_by for each in loaded.backends)
+        reports = (self.router.reports.of_revision(slot.revision) for slot in accept.slots)
+        paths = {each.actuator for each in reports if each.actuator}
+        if not is_holding or paths <= set(loaded.app.actuators):
+            return []
+        app = replace(loaded.app, actuators={*loaded.app.actuators, *paths})
+        self._loaded = replace(loaded, app=app, drains=False)
+        return self.lbs.load(self._loaded)
 
     def _stop(self, step: Step) -> list[Problem]:
         """Stop the step's slots, and return the failures.

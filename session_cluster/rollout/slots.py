@@ -14,6 +14,7 @@ from roles.agent.slots.candidate import CurrentRedisAccess, NewRevision, file_li
 from roles.agent.slots.description import Description
 from roles.agent.slots.environment_file import environment_text
 from roles.agent.slots.facts import SlotFacts
+from roles.agent.slots.jvm_limits import stop_seconds
 from roles.agent.slots.migrating import silence_limit
 from roles.agent.slots.reasons import Code
 from roles.agent.slots.reply import ActionFailure, SlotReply
@@ -23,7 +24,6 @@ from roles.app.environment import render_redis_lines
 from roles.app.files import readiness_checks
 from roles.app.log import log_summary, masked
 from roles.app.own_files import read_app_files
-from roles.app.spring import stop_seconds
 from roles.app.steps import install_slots, mark_only_server
 from roles.engine.agent import call_of
 from roles.engine.known_secrets import known_secrets
@@ -99,6 +99,10 @@ class SlotController:
         self.progress.action_replied(action, slot, self._facts_of(slot), reply)
         if reply.failure:
             return self._problem(slot, reply.failure, reply.log)
+        if reply.reported and action is Actions.start:
+            self.run.reports.note_start(slot.revision, reply.reported)
+        elif reply.reported:
+            self.run.reports.note_acceptance(slot.id, slot.state == "active", reply.reported)
         if started := reply.started:
             # A rollback or a recovery must be able to start any revision that has run before.
             is_new = self.how == "deploy" and slot.state == "active"
@@ -174,7 +178,7 @@ class SlotController:
             else self._current_redis_access(),
         )
         running = (each.stop_seconds for each in self.run.facts(member).slots)
-        stop = max([stop_seconds(self.decision.written.shutdown_seconds), *running])
+        stop = max([stop_seconds(settings.shutdown_seconds), *running])
         timeout = BUSY_TIMEOUT + stop + settings.start_timeout + settings.readiness_timeout
         timeout += HANDOVER_SECONDS * HANDOVER_PHASES.get(action, 0)
         moves = (Actions.try_redis, Actions.try_move, Actions.move, Actions.move_out)

@@ -9,6 +9,8 @@ import httpx
 from tenacity import retry, stop_after_delay, wait_fixed
 
 from roles.agent.limits import SAVED_SESSIONS_SECONDS
+from roles.agent.slots.environment_file import Environment
+from roles.agent.slots.reported import parse_reported
 from roles.app.artifact import read_artifact
 from roles.app.files import render_environment, render_properties
 from roles.engine.member import Member
@@ -18,6 +20,7 @@ from tests.apps.local_app import local_app
 from tests.unit.doubles.environments import PEERS, app_settings, variables_in
 
 SLOT_ID = "0123456789"
+PROPERTIES = ("contextpath", "startpage", "timeout", "upload", "shutdown", "cookieattribute")
 HERE = Member("app1", "127.0.0.1")
 
 
@@ -84,7 +87,14 @@ class LocalSlot:
 
     @retry(stop=stop_after_delay(60), wait=wait_fixed(0.2), reraise=True)
     def await_description(self, *lines):
-        assert (self.folder / "app").read_text().splitlines() == list(lines)
+        """Compare all lines but those of `reported`."""
+        found = (self.folder / "app").read_text().splitlines()
+        assert [line for line in found if not line.startswith(PROPERTIES)] == list(lines)
+
+    @property
+    def reported(self):
+        on_site_port = Environment({}, {"Actuator": ":0/actuator"})
+        return parse_reported((self.folder / "app").read_text(), on_site_port)
 
     @retry(stop=stop_after_delay(60), wait=wait_fixed(0.2), reraise=True)
     def await_line(self, text):

@@ -2,6 +2,7 @@
 
 import shlex
 from collections.abc import Callable, Generator, Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,7 @@ from roles.engine.ssh.prompts import ssh_folder
 from roles.lb.own_routes import visitors_path
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.journey import StartPageStep
+from session_cluster.shared.cluster.reported_settings import with_reported
 from session_cluster.shared.cluster.secrets import journey_secrets
 from session_cluster.shared.visits.site import connection_error
 from session_cluster.verify.report import FINDING_PROPERTY
@@ -137,10 +139,12 @@ def _skip_visits_to_a_closed_port(request: pytest.FixtureRequest) -> None:
 
 @pytest.fixture(autouse=True)
 def _skip_sessions_without_a_page_of_the_app(request: pytest.FixtureRequest) -> None:
-    settings = request.config.stash[TARGET].cluster.settings
-    own, last = settings.own_site, settings.journey[-1]
-    is_unreachable = own and isinstance(last, StartPageStep) and not visitors_path(own, last.path)
-    if is_unreachable and request.path.stem.startswith("test_sessions"):
+    own = request.config.stash[TARGET].cluster.settings.own_site
+    if not (own and request.path.stem.startswith("test_sessions")):
+        return
+    settings = request.getfixturevalue("site").cluster.settings
+    last = settings.journey[-1]
+    if isinstance(last, StartPageStep) and not visitors_path(own, last.path):
         reason = (
             f"nginx_site doesn't pass {last.path} to the app. Set a journey with a page that it "
             "does pass"
@@ -157,6 +161,13 @@ def _skip_sessions(request: pytest.FixtureRequest, reason: str, advice: Sequence
 def deployed(target: Target) -> Deployed:
     """Return what the app servers run, which may differ from the settings."""
     return read_deployed(target)
+
+
+@pytest.fixture(scope="session")
+def site(target: Target, deployed: Deployed) -> Target:
+    """Return the target for visitors, with the paths and the cookie that the app has reported."""
+    settings = with_reported(target.cluster.settings, deployed.reported)
+    return replace(target, cluster=replace(target.cluster, settings=settings))
 
 
 @pytest.fixture(scope="session")

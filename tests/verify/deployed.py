@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from roles.agent.slots.reported import ReportedProperties
 from roles.engine.member import Member
 from roles.profile import Profile
 from session_cluster.shared.cluster.facts import HostFacts, parse_facts
@@ -23,6 +24,12 @@ class Deployed:
     def cookie_names(self) -> set[str]:
         """Return the names of the session cookie that the JVMs have reported."""
         return {slot.cookie for facts in self.servers.values() for slot in facts.slots} - {""}
+
+    @property
+    def reported(self) -> ReportedProperties:
+        """Return the properties of the first active JVM."""
+        slots = (facts.slot("active") for facts in self.servers.values())
+        return next((slot.reported for slot in slots if slot.revision), ReportedProperties())
 
     def check_profile(self, evidence: Evidence) -> None:
         """Fail if a server runs another profile, and repeat that in the output's last line.

@@ -2,7 +2,6 @@
 
 import pytest
 
-from roles.app.actuator import path_on_site_port
 from roles.engine.member import Member
 from roles.lb.own_routes import visitors_path
 from session_cluster.shared.cluster.cluster import Cluster
@@ -19,9 +18,7 @@ def test_visitors_do_not_reach_actuator(
     actuator = cluster.settings.actuator
     if actuator.has_own_port:
         pytest.skip("load balancers send no requests to Actuator's own port")
-    # The JAR may have moved Actuator from the place that the settings give it.
-    running = (path_on_site_port(facts.actuator or "") for facts in deployed.servers.values())
-    base = next(filter(None, running), actuator.base)
+    base = deployed.reported.actuator or actuator.base
     # Tomcat ignores the part after the semicolon, which could bypass a rule in nginx.
     paths, own = [base, f"{base};/health"], cluster.settings.own_site
     if own:

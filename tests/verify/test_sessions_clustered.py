@@ -66,9 +66,9 @@ def test_every_server_serves_the_session_that_redis_holds(
 
 
 @pytest.fixture
-def visitor(target: Target, lb: Member, evidence: Evidence) -> Iterator[SmokeVisitor]:
+def visitor(site: Target, lb: Member, evidence: Evidence) -> Iterator[SmokeVisitor]:
     """Provide an HTTP client with cookies; the test runs once for each load balancer."""
-    with smoke_visitor(target, lb, evidence) as visitor:
+    with smoke_visitor(site, lb, evidence) as visitor:
         yield visitor
 
 

@@ -14,10 +14,10 @@ from tests.verify.without_session import skip_without_session
 
 
 def test_one_server_serves_a_source_and_redis_gains_no_key(
-    target: Target, cluster: Cluster, lb: Member, deployed: Deployed, evidence: Evidence
+    site: Target, cluster: Cluster, lb: Member, deployed: Deployed, evidence: Evidence
 ) -> None:
     deployed.check_profile(evidence)
-    with smoke_visitor(target, lb, evidence) as visitor:
+    with smoke_visitor(site, lb, evidence) as visitor:
         visitor.arrive()
         check_session_cookie(visitor, evidence)
         server, requests = _only_server(visitor, "this machine"), len(visitor.requests)
@@ -27,19 +27,19 @@ def test_one_server_serves_a_source_and_redis_gains_no_key(
             skip_without_session(visitor)
         # Look before the visitor logs out, which would delete a session from Redis.
         for member in cluster.redis:
-            _check_not_in_redis(visitor, RedisSessions(target, member), evidence)
+            _check_not_in_redis(visitor, RedisSessions(site, member), evidence)
 
 
 def test_several_source_networks_reach_every_server(
-    target: Target, cluster: Cluster, lb: Member, deployed: Deployed, evidence: Evidence
+    site: Target, cluster: Cluster, lb: Member, deployed: Deployed, evidence: Evidence
 ) -> None:
-    sources = target.visitor_addresses(lb)
+    sources = site.visitor_addresses(lb)
     if not sources:
         evidence.skip(lb.name, "only one source network was checked: this machine has no others")
     deployed.check_profile(evidence)
     served = []
     for source in sources:
-        with smoke_visitor(target, lb, evidence, source) as visitor:
+        with smoke_visitor(site, lb, evidence, source) as visitor:
             visitor.arrive()
             served.append(_only_server(visitor, source))
     check(
@@ -47,7 +47,7 @@ def test_several_source_networks_reach_every_server(
         f"requests from {len(sources)} source networks reach all app servers",
         expected=sorted(server.name for server in cluster.app),
         found=sorted(set(served)),
-        command=f"sudo tail {target.paths.access_log}",
+        command=f"sudo tail {site.paths.access_log}",
     )
     shares = ", ".join(f"{name} serves {served.count(name)}" for name in sorted(set(served)))
     evidence.saw(lb.name, f"of {len(sources)} source networks, {shares}")

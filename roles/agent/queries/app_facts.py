@@ -38,9 +38,7 @@ from roles.agent.slots.environment import (
     uses_own_redis,
 )
 from roles.agent.slots.environment_file import (
-    ACTUATOR,
     STATIC_FILES,
-    UPLOAD_LIMIT,
     Environment,
     parse_environment,
     read_environment,
@@ -55,12 +53,13 @@ from roles.agent.slots.facts import (
 )
 from roles.agent.slots.fingerprint import app_fingerprint, installed_fingerprint, shared_sum, sum_of
 from roles.agent.slots.handover import is_heir, is_shared, staying
-from roles.agent.slots.installing import has_its_app_files
-from roles.agent.slots.jvm_limits import heap_options_in, session_seconds_in, stop_seconds_in
+from roles.agent.slots.installing import has_its_app_files, installed_stop_seconds
+from roles.agent.slots.jvm_limits import heap_options_in
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.linger import foreseen_reason
 from roles.agent.slots.outdated import missing_java
 from roles.agent.slots.readiness import readiness_of
+from roles.agent.slots.reported import read_reported
 from roles.agent.slots.resuming import has_sessions_to_resume
 from roles.agent.slots.revisions import (
     healthy_revision,
@@ -225,8 +224,8 @@ def _running(
         jvm=remembered_jvm(files, slot) if is_restarting else name_of_jvm(machine, slot, process),
         mb=machine.processes.megabytes(process),
         heap_options=heap_options_in(environment, unit),
-        session_seconds=session_seconds_in(environment),
-        stop_seconds=stop_seconds_in(unit),
+        stop_seconds=installed_stop_seconds(files, slot),
+        reported=read_reported(files, slot),
         is_fresh=is_fresh,
         fingerprint=app_fingerprint(installed, properties, unit, release),
         session_store=session_store_in(checked_environment),
@@ -330,7 +329,6 @@ def _active(
         database_file=shared.database,
         log_file=shared.log,
         answered=status,
-        actuator=environment.note(ACTUATOR) or None,
         profile=environment.profile,
         sessions_in_memory=None if jvm.hides_sessions else jvm.sessions,
         sets_up_redis=bool(redis_places(environment)) and may_set_up_redis,
@@ -370,7 +368,6 @@ def _revision_facts(files: Files, layout: Layout) -> RevisionFacts:
         cookie_of=_known(folders, lambda folder: files.line(f"{folder}/cookie")),
         missing_java=_known(folders, lambda each: missing_java(files, files.text(f"{each}/unit"))),
         static_of=_known(stored, lambda each: each.note(STATIC_FILES)),
-        upload_limit_of=_known(stored, _upload_limit),
         session_store_of=_known(stored, session_store_in),
         redis_data_of=_known(stored, lambda each: each.value(REDIS_DATA)),
         with_own_redis=tuple(
@@ -386,13 +383,7 @@ def _has_migrated(files: Files, layout: Layout, previous: str) -> bool:
 
 def _revision(files: Files, folder: str, environment: Environment) -> Revision:
     release, fingerprint = files.line(f"{folder}/release"), files.line(f"{folder}/fingerprint")
-    actuator = environment.note(ACTUATOR)
-    return Revision(basename(folder), release, fingerprint, environment.profile, actuator)
-
-
-def _upload_limit(environment: Environment) -> int | None:
-    limit = environment.note(UPLOAD_LIMIT)
-    return int(limit) if limit.isdecimal() else None
+    return Revision(basename(folder), release, fingerprint, environment.profile)
 
 
 def _known(

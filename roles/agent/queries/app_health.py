@@ -11,6 +11,7 @@ from roles.agent.machine.machine import Machine
 from roles.agent.slots.actuator import url_of
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.readiness import readiness_of
+from roles.agent.slots.reported import read_reported
 from roles.agent.slots.slot import HostSlot, is_standby, is_suspended, read_slots
 
 
@@ -55,7 +56,10 @@ def _symptoms(machine: Machine, slot: HostSlot, pages: HealthUrls) -> Iterator[S
             "app", is_active, NOT_READY if is_active else "the draining slot is not ready"
         )
         return
-    page = f"http://{pages.url_address}:{slot.record.port}{pages.health_page}"
+    # The settings may lack the context path, outside of which no request reaches the app's code.
+    start_page = read_reported(machine.files, slot).start_page
+    path = start_page if start_page and pages.health_page == "/" else pages.health_page
+    page = f"http://{pages.url_address}:{slot.record.port}{path}"
     answer = machine.network.ask_from_loopback(page, method)
     if not answer.is_from_app:
         status = shown_status(answer.status)

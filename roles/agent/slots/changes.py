@@ -22,9 +22,10 @@ from roles.agent.slots import accounts, handover, move_order, out_of_redis, unre
 from roles.agent.slots.description import reported_cookie
 from roles.agent.slots.environment import with_profile_of
 from roles.agent.slots.environment_file import environment_text, read_environment
-from roles.agent.slots.installing import install_slot, install_variables
+from roles.agent.slots.installing import install_slot, install_stop_timeout, install_variables
 from roles.agent.slots.migrating import await_migration
 from roles.agent.slots.readiness import Readiness, await_readiness
+from roles.agent.slots.reported import store_reported
 from roles.agent.slots.resuming import discard_resumable
 from roles.agent.slots.revisions import healthy_revision
 from roles.agent.slots.saved_sessions import (
@@ -146,6 +147,11 @@ def accept(machine: Machine, slot: HostSlot, lost: int | None) -> HostSlot:
     # Store the name of the session cookie that the JVM has reported. nginx's configuration needs
     # the name even when no JVM is running.
     files.write(f"{candidate.files}/cookie", reported_cookie(files, candidate))
+    store_reported(files, candidate)
+    earlier_unit = _unit_files(files, candidate)
+    install_stop_timeout(files, candidate)
+    if _unit_files(files, candidate) != earlier_unit:
+        machine.systemd.reload()
     files.remove(slot.path("lost"), slot.runtime(".hung"))
     if files.exists(slot.path("checked")):
         files.move(slot.path("checked"), slot.path("former"))

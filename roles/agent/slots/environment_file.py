@@ -14,7 +14,6 @@ from roles.profile import Profile
 PROFILE = "Made by the deploy. Session profile"
 READINESS, ACTUATOR = "Readiness", "Actuator"
 APP_FILES, STATIC_FILES = "Files", "Static files"
-UPLOAD_LIMIT = "Upload limit in MB"
 SECRETS = "Secret variables"
 
 # The syntax of EnvironmentFile= in systemd.exec(5). The kit writes only double quotes, but an

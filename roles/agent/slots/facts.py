@@ -5,9 +5,9 @@ A field is None if the thing it describes doesn't exist yet.
 
 from dataclasses import dataclass, field
 
-from roles.agent.limits import DEFAULT_SESSION_SECONDS
 from roles.agent.slots.accounts import Account
 from roles.agent.slots.names import SLOTS, State
+from roles.agent.slots.reported import ReportedProperties
 from roles.agent.slots.session_store import SessionStore
 from roles.profile import Profile
 
@@ -17,14 +17,13 @@ class Revision:
     """A release and its settings that passed the health checks, as stored on a server.
 
     `fingerprint` is a checksum of the environment file, the Spring properties, the systemd unit and
-    the release's name. `actuator` is the Actuator URL from the environment file.
+    the release's name.
     """
 
     name: str
     release: str
     fingerprint: str
     profile: Profile
-    actuator: str = ""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -77,7 +76,7 @@ class SlotFacts:
     # The running JVM's limits: the options for its heap, and the time for its stop.
     heap_options: str = ""
     stop_seconds: int = 0
-    session_seconds: int = DEFAULT_SESSION_SECONDS
+    reported: ReportedProperties = field(default_factory=ReportedProperties)
     # Where in Redis the slot stores its sessions; None if it doesn't store them in Redis.
     session_store: SessionStore | None = None
     # The checksum of the slot's password for the kit's own Redis; "" if the slot has none.
@@ -177,8 +176,6 @@ class RevisionFacts:
     locations: tuple[str, ...] = ()
     # The version of the static files (the setting static_folder) that belongs to each revision.
     static_of: dict[str, str] = field(default_factory=dict)
-    # The largest upload in MB, by revision. Revisions of kit 0.7.0 and earlier have none.
-    upload_limit_of: dict[str, int] = field(default_factory=dict)
     # The name of the session cookie, by revision, if the revision's JVM has reported it.
     cookie_of: dict[str, str] = field(default_factory=dict)
     # Where in Redis each revision stores its sessions.
@@ -215,7 +212,6 @@ class ActiveSlotFacts:
     log_file: str = ""
     # The HTTP status of the readiness check; 0 if there was no response.
     answered: int | None = None
-    actuator: str | None = None
     profile: Profile = Profile.NONE
     sessions_in_memory: int | None = None
     sets_up_redis: bool = False

@@ -13,6 +13,8 @@ from roles.agent.slots.environment_file import (
     environment_text,
     read_environment,
 )
+from roles.agent.slots.jvm_limits import stop_seconds, stop_seconds_in
+from roles.agent.slots.reported import read_reported
 from roles.agent.slots.resuming import resume_permit
 from roles.agent.slots.slot import HostSlot, user_in
 
@@ -40,6 +42,7 @@ def install_slot(files: Files, slot: HostSlot, must_load: int = 0) -> None:
     install_variables(files, slot, must_load)
     files.write(slot.unit_file, files.text(f"{slot.files}/unit"), 0o644)
     install_drop_ins(files, slot)
+    install_stop_timeout(files, slot)
     _install_app_files(files, slot)
 
 
@@ -74,6 +77,22 @@ def install_variables(files: Files, slot: HostSlot, must_load: int = 0) -> None:
         }
     text = environment_text(Environment(variables))
     files.write(f"{layout.configuration}/{slot.name}-slot.env", text)
+
+
+def install_stop_timeout(files: Files, slot: HostSlot) -> None:
+    """Let systemd wait longer for a stop than the unit says, if the JVM has reported the need."""
+    needed = stop_seconds(read_reported(files, slot).shutdown_seconds)
+    is_longer = needed > stop_seconds_in(files.text(f"{slot.files}/unit")) > 0
+    options = [f"TimeoutStopSec={needed}"] if is_longer else []
+    _write_drop_in(files, stop_drop_in(slot), options)
+
+
+def installed_stop_seconds(files: Files, slot: HostSlot) -> int:
+    return stop_seconds_in(files.text(stop_drop_in(slot)) or files.text(slot.unit_file))
+
+
+def stop_drop_in(slot: HostSlot) -> str:
+    return f"{slot.unit_file}.d/00-stop.conf"
 
 
 def has_its_app_files(files: Files, slot: HostSlot) -> bool:

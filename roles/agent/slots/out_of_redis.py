@@ -20,7 +20,7 @@ from roles.agent.slots import move_order
 from roles.agent.slots.counts import read_report, reason_in
 from roles.agent.slots.description import can_import, has_flag
 from roles.agent.slots.handover import REFUSED
-from roles.agent.slots.jvm_limits import stop_seconds_in
+from roles.agent.slots.installing import installed_stop_seconds
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
 from roles.agent.slots.slot import HostSlot, read_other, read_slots, save_slot_record
@@ -81,7 +81,7 @@ def export_failure(files: Files, slot: HostSlot) -> Moved:
     """Return why the JVM that has just stopped has not exported all of its sessions, if so."""
     result = read_report(files, f"{slot.sessions_folder}/SESSIONS.count")
     if not result:
-        return Moved(reason=NOT_EXPORTED.format(stop_seconds_in(files.text(slot.unit_file))))
+        return Moved(reason=NOT_EXPORTED.format(installed_stop_seconds(files, slot)))
     return Moved(reason=reason_in(result), code=move_order.code_in(result))
 
 

@@ -5,15 +5,16 @@ from typing import NamedTuple
 from roles.agent.machine.files import Files
 from roles.agent.machine.machine import Machine
 from roles.agent.machine.network import ProbeResponse
-from roles.agent.slots.actuator import url_of
+from roles.agent.slots.actuator import READINESS_ENDPOINT, has_default_readiness, url_of
 from roles.agent.slots.description import read_description
-from roles.agent.slots.environment_file import ACTUATOR, READINESS, read_environment
+from roles.agent.slots.environment_file import ACTUATOR, read_environment
 from roles.agent.slots.migrating import (
     has_just_migrated,
     has_unfinished_migration,
     is_migrating,
     silence_limit,
 )
+from roles.agent.slots.reported import PATH, path_of, read_reported
 from roles.agent.slots.slot import HostSlot
 
 # A generous timeout, so that a busy server isn't mistaken for a dead one.
@@ -24,7 +25,6 @@ PROBE_SECONDS = 10
 STATUS_RETRY_SECONDS = 3
 # How often to read the log of a JVM that is past readiness_timeout because of a migration.
 MIGRATION_LOOK_SECONDS = 2
-READINESS_ENDPOINT = "/health/readiness"
 READY, NOT_READY = ProbeResponse(200), ProbeResponse(503)
 
 
@@ -46,26 +46,23 @@ def readiness_of(files: Files, slot: HostSlot, url: str, answer: ProbeResponse) 
     response with status 200 or 503.
     """
     app, environment = read_description(files, slot), read_environment(files, slot.environment)
-    default = environment.note(ACTUATOR) + READINESS_ENDPOINT
-    if not app or environment.note(READINESS) != default or answer.status in (0, 503):
+    if not app or not has_default_readiness(environment) or answer.status in (0, 503):
         return answer
-    is_rejected = answer.is_from_app and answer.status != 200
-    # If the app has Actuator, use the fallback only when Actuator is at `url` and rejects the
-    # request (with 401, for example).
-    #
-    # An Actuator at an unexpected path must fail the check. Suppose that the kit expects /actuator,
-    # but the app uses /manage. nginx blocks only /actuator, so visitors could reach /manage.
-    if app.actuator and not (is_rejected and url.endswith(app.actuator + READINESS_ENDPOINT)):
-        return answer
+    if app.actuator:
+        # The JVM may have reported Actuator's path only after the request.
+        is_at_url = url.endswith(path_of(app.actuator) + READINESS_ENDPOINT)
+        if is_at_url and (answer.status == 200 or not answer.is_from_app):
+            return answer
     return READY if app.is_ready else NOT_READY
 
 
 def await_readiness(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
-    url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
     deadline = machine.clock.now() + checks.readiness_timeout
     retry_deadline: float | None = None
     requested_at = machine.clock.now()
     while machine.systemd.is_active(slot.unit):
+        # The URL changes when the starting JVM reports Actuator's path.
+        url = url_of(machine.files, slot, "Readiness", checks.readiness, checks.url_address)
         answer, now = machine.network.ask(url), machine.clock.now()
         readiness = readiness_of(machine.files, slot, url, answer)
         if readiness.status == 200:
@@ -74,9 +71,7 @@ def await_readiness(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
             (retry_deadline or now + STATUS_RETRY_SECONDS) if readiness.is_from_app else None
         )
         if retry_deadline and now >= retry_deadline:
-            advice = _advice_for_moved_actuator(machine.files, slot, url) or _advice_for_status(
-                answer.status
-            )
+            advice = _advice_for_status(answer.status)
             return (
                 f"readiness: {_describe(url, answer)}, and waiting does not change that. {advice}"
             )
@@ -132,22 +127,25 @@ def probe(machine: Machine, slot: HostSlot, checks: Readiness) -> str:
 
 
 def unguarded_actuator(files: Files, slot: HostSlot) -> str:
-    """Check that a started app has Actuator where nginx blocks it, or on a port for loopback.
-
-    The kit has read the app's configuration files, but the app's code or a configuration server
-    can move Actuator too.
-    """
+    """Check that a started app has Actuator where nginx can block it, or on a port for loopback."""
     app, environment = read_description(files, slot), read_environment(files, slot.environment)
-    expected = environment.note(ACTUATOR)
     # Without a host, the URL is on the app's port. The kit's variables enforce any other port.
-    if not app or not app.actuator or not expected.startswith(":"):
+    if not app or not app.actuator or not environment.note(ACTUATOR).startswith(":"):
         return ""
-    port, _, path = app.actuator[1:].partition("/")
-    # nginx blocks everything below the expected path.
-    is_blocked = f"{path}/".startswith(f"{expected.partition('/')[2]}/")
-    if is_blocked and port == str(slot.record.port):
+    port, path = app.actuator[1:].partition("/")[0], path_of(app.actuator)
+    if port != str(slot.record.port):
+        return (
+            f"readiness: Actuator would be open to other hosts on port {port} "
+            "(management.server.port). Set readiness_port to the port that it should use."
+        )
+    is_whole_site = f"{path}/" in ("/", read_reported(files, slot).start_page)
+    if PATH.fullmatch(path) and not is_whole_site:
         return ""
-    return f"readiness: Actuator would be open to visitors. {_advice_for_actuator(app.actuator)}"
+    return (
+        f"readiness: Actuator would be open to visitors at {path or '/'}. nginx can block only a "
+        "path of its own, with letters, digits and . _ ~ -. Change "
+        "management.endpoints.web.base-path, or set a separate port with readiness_port."
+    )
 
 
 def _describe(url: str, answer: ProbeResponse) -> str:
@@ -155,22 +153,6 @@ def _describe(url: str, answer: ProbeResponse) -> str:
         return f"{url} gave no answer"
     redirect = f" and redirects to {answer.location}" if answer.location else ""
     return f"{url} answered {answer.status}{redirect}"
-
-
-def _advice_for_moved_actuator(files: Files, slot: HostSlot, url: str) -> str:
-    app = read_description(files, slot)
-    if not app or not app.actuator or not url.endswith(READINESS_ENDPOINT):
-        return ""
-    return _advice_for_actuator(app.actuator)
-
-
-def _advice_for_actuator(place: str) -> str:
-    port, _, path = place[1:].partition("/")
-    return (
-        f"The app has its Actuator at /{path} on port {port}. Copy the properties that move "
-        "it into spring_properties, such as server.servlet.context-path, "
-        "management.endpoints.web.base-path or management.server.port."
-    )
 
 
 def _advice_for_status(status: int) -> str:

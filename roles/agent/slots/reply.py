@@ -4,6 +4,7 @@ from typing import NamedTuple
 
 from roles.agent.slots.description import Description
 from roles.agent.slots.reasons import Code
+from roles.agent.slots.reported import ReportedProperties
 from roles.agent.slots.saved_sessions import SessionCounts
 
 
@@ -43,6 +44,8 @@ class SlotReply(NamedTuple):
     started: StartedApp | None = None
     # The name of the session cookie, if the JVM has reported it.
     cookie: str = ""
+    # The properties of a JVM that was started or accepted.
+    reported: ReportedProperties | None = None
     # The sessions that a restart or a stop has kept and lost, if the JVM has counted them.
     sessions: SessionCounts | None = None
     # How many sessions are missing after a start, or have ended with a stop; None if unknown.

@@ -4,7 +4,8 @@ A revision is a release plus its settings. The app's state folder contains:
 
 revisions/NAME/  one revision, as the files environment, properties, unit, release and fingerprint.
                  Optional files hold the journey (scripted test requests), the database migrations,
-                 the verdicts on them, their locations, and the session cookie's name.
+                 the verdicts on them, their locations, the session cookie's name, and the
+                 properties that the JVM has reported.
 healthy          a link to the last revision that passed the health checks
 history          the revisions' names in the order of their deploys
 rolled-back      the revisions that were rolled back

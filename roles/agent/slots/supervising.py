@@ -12,13 +12,12 @@ from roles.agent.limits import EARLIEST_RESTART, LATEST_RESTART, MIN_AVAILABLE_M
 from roles.agent.machine.machine import Machine
 from roles.agent.slots import accounts, changes, handover, move_order
 from roles.agent.slots.counts import Counts, count_sessions
-from roles.agent.slots.environment_file import read_environment
 from roles.agent.slots.inspection import inspect_sessions
 from roles.agent.slots.installing import install_slot
-from roles.agent.slots.jvm_limits import session_seconds_in
 from roles.agent.slots.linger import reason_to_keep_release
 from roles.agent.slots.migrating import await_migration
 from roles.agent.slots.readiness import Readiness, await_readiness
+from roles.agent.slots.reported import read_reported
 from roles.agent.slots.saved_sessions import outcome, saved_count
 from roles.agent.slots.slot import HostSlot, is_standby, is_suspended, read_other, save_slot_record
 
@@ -79,7 +78,7 @@ class Supervisor(NamedTuple):
 
     def _supervise_draining(self, slot: HostSlot) -> None:
         machine, files = self.machine, self.machine.files
-        own_timeout = session_seconds_in(read_environment(files, slot.environment))
+        own_timeout = read_reported(files, slot).session_seconds
         is_idle = self.idle_seconds(slot.record.port) >= (self.session_seconds or own_timeout)
         counts = count_sessions(machine, slot)
         seconds_overdue = int(machine.clock.now()) - slot.record.until

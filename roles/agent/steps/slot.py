@@ -39,6 +39,7 @@ from roles.agent.slots.move_order import Moved
 from roles.agent.slots.readiness import Readiness, await_readiness, probe, unguarded_actuator
 from roles.agent.slots.reasons import Code
 from roles.agent.slots.reply import ActionFailure, SlotReply, StartedApp
+from roles.agent.slots.reported import read_reported, store_reported, unusable_start_page
 from roles.agent.slots.revisions import (
     has_intact_revision,
     keep_as_healthy,
@@ -232,7 +233,10 @@ class Actions:
         elif has_candidate:
             self.reply = self.reply._replace(lost=self._loss_in_restart())
             slot = changes.accept(machine, slot, self.reply.lost)
-        self.reply = self.reply._replace(cookie=machine.files.line(f"{slot.files}/cookie"))
+        self.reply = self.reply._replace(
+            cookie=machine.files.line(f"{slot.files}/cookie"),
+            reported=read_reported(machine.files, slot),
+        )
         if order.desired_state != "active":
             return
         keep_as_healthy(machine.files, changes.activate(machine, slot), order.how)
@@ -448,9 +452,11 @@ class Actions:
         if not failure:
             changes.set_oom_score(machine, candidate, changes.OOM_SCORE_KILL_FIRST)
             failure = await_readiness(machine, candidate, self._checks)
+        store_reported(machine.files, candidate)
         # A rollback or a recovery must be able to start any revision that has run before.
         if not failure and self._order.how == "deploy":
-            failure = unguarded_actuator(machine.files, candidate)
+            failure = unusable_start_page(machine.files, candidate)
+            failure = failure or unguarded_actuator(machine.files, candidate)
         ready = machine.clock.now()
         if machine.files.exists(f"{candidate.files}/migrations"):
             lines = self._logged(self._order.migration_lines)
@@ -467,7 +473,8 @@ class Actions:
             has_library=has_library(machine.files, candidate),
         )
         cookie = reported_cookie(machine.files, candidate)
-        self.reply = self.reply._replace(started=app, cookie=cookie)
+        reported = read_reported(machine.files, candidate)
+        self.reply = self.reply._replace(started=app, cookie=cookie, reported=reported)
         if not self._order.takes_saved:
             self._note_sessions()
             self.reply = self.reply._replace(lost=self._loss_in_restart())

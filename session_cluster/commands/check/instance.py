@@ -14,6 +14,8 @@ from roles.agent.log_search.finding import possible_logs_in
 from roles.agent.log_search.recent import with_lines_of_files
 from roles.agent.machine.files import Files
 from roles.agent.slots.description import broken_hooks_in
+from roles.agent.slots.environment_file import Environment
+from roles.agent.slots.reported import ReportedProperties, parse_reported
 from roles.app.artifact import read_artifact
 from roles.app.dependencies import has_library
 from roles.app.environment import app_environment
@@ -193,6 +195,9 @@ class LocalApp:
 
     def broken_hooks(self) -> list[str]:
         return broken_hooks_in(self._description.read_text("utf-8"))
+
+    def reported(self) -> ReportedProperties:
+        return parse_reported(self._description.read_text("utf-8"), Environment({}))
 
     def library_failures(self) -> list[str]:
         """Return the failures that the library has logged."""

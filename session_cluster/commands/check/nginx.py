@@ -11,17 +11,16 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from roles.app.artifact import read_artifact
+from roles.agent.slots.reported import ReportedProperties
 from roles.app.environment import configured_cookie_value
-from roles.app.written_values import written_values
 from roles.lb.backends import Backend
 from roles.lb.cookies import CookieNames
 from roles.lb.nginx_features import HostNginx
 from roles.lb.site import ERROR_PAGES, SiteState, error_page, render_site
 from roles.lb.upstream import ProxiedApp, render_upstream
+from roles.site import app_upload_limit_mb
 from session_cluster.commands.check.processes import LOOPBACK, serving
 from session_cluster.shared.cluster.cluster import Cluster
-from session_cluster.shared.cluster.secrets import app_secrets
 
 # nginx resolves these relative paths against the folder that contains nginx.conf.
 NGINX_CONF = """
@@ -64,18 +63,22 @@ def running_nginx(configuration: Path) -> AbstractContextManager[None]:
     return serving("nginx", arguments, folder, (folder / "nginx.pid").exists)
 
 
-def load_balancer(cluster: Cluster, folder: Path) -> AbstractContextManager[None]:
+def load_balancer(
+    cluster: Cluster, folder: Path, reported: ReportedProperties
+) -> AbstractContextManager[None]:
     settings, paths = cluster.settings, cluster.settings.paths
     ports = (settings.app_port, settings.second_port)
     backends = [
         Backend(f"{port:010}", f"{server.url_address}:{port}", settings.session_profile)
         for server, port in zip(cluster.app, ports, strict=False)
     ]
-    app = ProxiedApp(settings.actuator.site, CookieNames(configured_cookie_value(settings, "name")))
+    app = ProxiedApp(
+        reported.context_path or "", CookieNames(configured_cookie_value(settings, "name"))
+    )
     # Always route by cookie, because ip_hash would send all local test visitors to the same server.
     upstream = render_upstream(settings.model_copy(update={"sticky_by": "cookie"}), backends, app)
-    written = written_values(settings, read_artifact(settings.jar), app_secrets(settings))
-    state = SiteState(maintenance=False, actuators=(), upload_limit_mb=written.upload_limit_mb)
+    upload_limit_mb = app_upload_limit_mb(reported.upload_mb)
+    state = SiteState(maintenance=False, actuators=(), upload_limit_mb=upload_limit_mb)
     site = (
         render_site(settings, (), ANY_NGINX, state)
         .replace("listen ", f"listen {LOOPBACK}:")

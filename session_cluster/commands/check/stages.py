@@ -28,6 +28,7 @@ from session_cluster.commands.check.redis import LocalRedis
 from session_cluster.commands.check.report import FAILED, PASSED, STAGES, Finding, Report
 from session_cluster.commands.check.settings import local_cluster
 from session_cluster.commands.check.unpacking import unpack_with_probe
+from session_cluster.shared.cluster.reported_settings import with_reported
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.visits.sessions import expects_session
 from session_cluster.shared.visits.walk import StepFailedError
@@ -80,13 +81,14 @@ class Stages:
         click.echo(f"Starting two instances in {profile} …", err=True)
         cluster = local_cluster(self.settings, profile, self.redis.port)
         folder = self.folder / profile
-        local = cluster.settings
-        url = f"{local.scheme}://{local.site_host}"
         try:
             with ExitStack() as stack:
                 servers = two_instances(cluster, self.app.arguments, self.redis.password, folder)
                 instances = stack.enter_context(servers)
-                stack.enter_context(load_balancer(cluster, folder))
+                reported = instances[0].reported()
+                stack.enter_context(load_balancer(cluster, folder, reported))
+                local = with_reported(cluster.settings, reported)
+                url = f"{local.scheme}://{local.site_host}"
                 browsers = [Browser(local, url, local.visitor_port) for _ in range(VISITORS)]
                 for browser in browsers:
                     stack.callback(browser.leave)
@@ -119,7 +121,7 @@ class Stages:
     def _visit_without_nginx(self, instance: LocalApp) -> None:
         """Run the journey against one server at localhost, without nginx."""
         url = f"http://localhost:{self.settings.app_port}"
-        browser = Browser(self.settings, url, instance.port)
+        browser = Browser(with_reported(self.settings, instance.reported()), url, instance.port)
         with ExitStack() as stack, self._journey(ALONE, [instance]):
             stack.callback(browser.leave)
             browser.visit()

@@ -68,7 +68,7 @@ def site_port_error(run: Run, lb: Member) -> str | None:
 
 def site_report(run: Run, lb: Member, address: str) -> tuple[bool, str]:
     """Return whether the site answers and this machine reaches it, and a line with its URL."""
-    settings, statuses = run.settings, site_check_of(run, lb).findings.statuses
+    settings, statuses = run.reports.settings, site_check_of(run, lb).findings.statuses
     # With nginx_site, the app may be at another path, and a front end at this one.
     path = f"{settings.actuator.site}/"
     path = path if path in statuses else settings.public_path(path)

@@ -70,11 +70,19 @@ class SiteCheck:
     """The check of one load balancer. Its methods raise RefusedError if the host can't be asked."""
 
     def __init__(self, run: Run, lb: Member) -> None:
-        self._run, self._lb, settings = run, lb, run.settings
-        self._pages = start_pages(settings, lb)
-        path = settings.public_path(f"{settings.actuator.site}/")
-        self._request = next(page.request for page in self._pages if page.name == path)
+        self._run, self._lb = run, lb
         self.findings = Findings()
+
+    @property
+    def _pages(self) -> list[ProbedStartPage]:
+        return start_pages(self._run.reports.settings, self._lb)
+
+    @property
+    def _request(self) -> ProbeRequest:
+        """The request for the app's start page, which the rollout may have moved."""
+        settings = self._run.reports.settings
+        path = settings.public_path(f"{settings.actuator.site}/")
+        return next(page.request for page in self._pages if page.name == path)
 
     def look(self) -> Findings:
         run, lb = self._run, self._lb

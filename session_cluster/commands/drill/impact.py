@@ -56,7 +56,7 @@ class VisitorImpact:
 
 
 def _new_visitors(run: Run) -> list[Visitor]:
-    settings, lbs = run.settings, run.cluster.lb
+    settings, lbs = run.reports.settings, run.cluster.lb
     trusted = b"".join(run.facts(lb).certificate or b"" for lb in lbs) or None
     lb_addresses = (read_route(lb.name, run.host(lb).data.dict()).address for lb in lbs)
     addresses = [settings.virtual_ip] if settings.virtual_ip else list(lb_addresses)

@@ -52,7 +52,7 @@ def call_for(run: Run, member: Member, action: str) -> AgentCall:
     limits = {
         "drain_timeout": settings.drain_timeout,
         "readiness_timeout": settings.readiness_timeout,
-        "session_seconds": run.decision.written.session_seconds,
+        "session_seconds": settings.session_timeout_seconds or run.reports.current.session_seconds,
         "lb_count": len(run.cluster.lb),
     }
     # The guard, a systemd service on the host, needs these values too. The guard restores the

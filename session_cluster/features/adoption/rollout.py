@@ -51,6 +51,7 @@ from session_cluster.rollout.proof.asking import ask_site
 from session_cluster.rollout.rollout import Rollout
 from session_cluster.rollout.start_page_check import problems_with
 from session_cluster.rollout.watch.witness import Watched
+from session_cluster.shared.cluster.reported_settings import with_reported
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.startup.invocation import command_for
 from session_cluster.shared.visits.visitor import Visitor
@@ -94,6 +95,8 @@ class AdoptingRollout(Rollout):
 
     def __init__(self, run: Run, goal: Goal) -> None:
         self._cluster = run.cluster
+        # The settings, with the app's paths as soon as a new JVM has reported them.
+        self._settings = run.reports.settings
         self._has_cut_over = False
         self._probe: Visitor | None = None
         super().__init__(run, goal)
@@ -119,8 +122,7 @@ class AdoptingRollout(Rollout):
 
     def old_site_lines(self) -> list[str]:
         files = announced_files(self._cluster, self.run.facts)
-        written = self.run.decision.written
-        return [*files, *announced_adoption(self.run.settings, self.old_site, written)]
+        return [*files, *announced_adoption(self.run.settings, self.old_site)]
 
     def changes(self, member: Member) -> bool:
         return member in self._hosts
@@ -141,10 +143,9 @@ class AdoptingRollout(Rollout):
     def execute(self) -> None:
         """Roll out provisionally, then confirm the adoption on all hosts; raises StepError."""
         last = self.plan.steps[-1]
-        self._comparisons = self._new_comparisons()
         try:
             act(self.run, "begin", self._hosts)
-            self._on_each(lambda comparison: comparison.ask_old_site(), "Ask the old site")
+            self._ask_old_site()
             self._create_probe_session()
             super().execute()
             # Confirm on the load balancers last. The old app must remain available for as long as a
@@ -178,12 +179,32 @@ class AdoptingRollout(Rollout):
             if self.current.outside_losses:
                 self.progress.record.note_uncounted_loss(OLD_APP_UNCOUNTED)
         problems = super()._take(step)
+        if step.action is Action.START and not problems:
+            self._follow_report(step.slots[0])
         if step.is_final and self._comparisons and not problems:
             self._compare()
         return problems or (self._check_probe_session(step) if step.action is Action.CHECK else [])
 
+    def _ask_old_site(self) -> None:
+        self._comparisons = self._new_comparisons()
+        self._on_each(lambda comparison: comparison.ask_old_site(), "Ask the old site")
+
+    def _follow_report(self, started: Slot) -> None:
+        """Ask the old site again, if the new JVM has shown that the pages are at other paths."""
+        reported = self.run.reports.of_revision(started.revision)
+        before, self._settings = self._settings, with_reported(self.run.settings, reported)
+        if self._has_cut_over:
+            # The old app has had to stop first. Only expect the 404s at Actuator's real path.
+            for comparison in self._comparisons:
+                comparison.settings = self._settings
+            return
+        if self._settings.actuator != before.actuator:
+            self._ask_old_site()
+        if self._settings.journey != before.journey:
+            self._create_probe_session()
+
     def _new_comparisons(self) -> list[SiteComparison]:
-        settings, facts, ask = self.run.settings, self.run.facts, partial(ask_site, self.run)
+        settings, facts, ask = self._settings, self.run.facts, partial(ask_site, self.run)
         addresses = [each.url_address for each in self._cluster.members]
         return [
             SiteComparison(

@@ -7,8 +7,6 @@ from dataclasses import dataclass, replace
 from gevent.pool import Group
 
 from roles.app.environment import cookie_attributes
-from roles.app.written_values import WrittenValues
-from roles.engine.durations import in_largest_unit
 from roles.engine.member import Member
 from roles.lb.backends import Backend
 from roles.lb.old_files import removed_files, rewritten_files, staying_servers
@@ -85,13 +83,10 @@ def announced_files(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
             yield f"The server blocks of {described(others)} stay where they are."
 
 
-def announced_adoption(settings: Settings, old: OldApps, written: WrittenValues) -> Iterator[str]:
+def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
     cookie = cookie_attributes(settings, settings.uses_tls)
     attributes = ", ".join(f"{name} {value}" for name, value in cookie.items())
-    yield (
-        f"The new app has port {settings.app_port}, and its session cookie has {attributes}. "
-        f"Unless it has its own limit, it accepts uploads of {written.upload_limit_mb} MB."
-    )
+    yield f"The new app has port {settings.app_port}, and its session cookie has {attributes}."
     for member, count in Counter(each.member for each in old.apps).items():
         if count > 1:
             yield ToDo(
@@ -108,7 +103,7 @@ def announced_adoption(settings: Settings, old: OldApps, written: WrittenValues)
         elif not settings.session_profile.in_redis:
             yield (
                 f"Keeps {name} running for its sessions, and stops it when it has had no "
-                f"request for {in_largest_unit(written.session_seconds)}."
+                f"request for {settings.session_timeout or 'the session timeout'}."
             )
         else:
             yield f"Stops {name} when the new app has passed its checks and its watch."

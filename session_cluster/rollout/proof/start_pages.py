@@ -101,7 +101,8 @@ class StartPages:
     The methods raise RefusedError if the host can't send the requests or record the statuses.
     """
 
-    settings: Settings
+    # A release may move the app's pages, so the settings with its paths are looked up each time.
+    current_settings: Callable[[], Settings]
     lb: Member
     facts: HostFacts
     ask: Ask
@@ -111,11 +112,18 @@ class StartPages:
     _now: dict[str, ProbeResponse] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        self._pages = start_pages(self.settings, self.lb)
         self._recorded = {each.name: each for each in recorded_pages(self.facts.start_pages)}
         self._ignored_statuses = IgnoredStatuses(
             self.settings.maintenance, self.settings.removed_pages
         )
+
+    @property
+    def settings(self) -> Settings:
+        return self.current_settings()
+
+    @property
+    def _pages(self) -> list[ProbedStartPage]:
+        return start_pages(self.settings, self.lb)
 
     def look_before(self) -> None:
         if any(each.held_by for each in self.facts.backends):
@@ -227,7 +235,11 @@ def start_pages_of(run: Run) -> list[StartPages]:
     ask = partial(ask_site, run)
     return [
         StartPages(
-            settings=run.settings, lb=lb, facts=run.facts(lb), ask=ask, write_record=write_record
+            current_settings=lambda: run.reports.settings,
+            lb=lb,
+            facts=run.facts(lb),
+            ask=ask,
+            write_record=write_record,
         )
         for lb in run.cluster.lb
     ]

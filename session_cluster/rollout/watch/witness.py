@@ -44,8 +44,8 @@ class Watched:
 
 
 def look_at(run: Run, instance: Watched, is_thorough: bool = False) -> SlotSnapshot | NoReply:
-    address = instance.member.url_address
-    query = look_at_slot.SlotStatusQuery(instance.name, is_thorough, address, run.decision.actuator)
+    address, actuator = instance.member.url_address, run.settings.actuator.urls["actuator"]
+    query = look_at_slot.SlotStatusQuery(instance.name, is_thorough, address, actuator)
     call = call_of(look_at_slot.main, run.paths.layout, query)
     result = run.ask(instance.member, *call, LOOK_SECONDS)
     return reply_in(SlotSnapshot, result)

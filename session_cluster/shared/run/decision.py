@@ -5,7 +5,6 @@ the steps, and again for executing them.
 """
 
 from collections.abc import Mapping
-from functools import cached_property
 
 from pyinfra.api.state import StateStage
 
@@ -15,21 +14,18 @@ from roles.app.artifact import Artifact
 from roles.app.facts import AppFacts
 from roles.app.files import render_environment, render_properties, render_unit, revision_name
 from roles.app.java import java_path
-from roles.app.packaged_actuator import actuator_url
 from roles.app.revisions import (
     ORIGINAL,
     UnclearTargetError,
     require_running_revision,
     rollback_target_revision,
 )
-from roles.app.written_values import WrittenValues, written_values
 from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.lb.static_files import StaticFolder, read_static_folder
 from roles.profile import Profile
 from roles.redis.run import RedisRun
 from roles.redis.tls_plan import trusted_ca
-from roles.site import UPLOAD_MB
 from session_cluster.shared.cluster.peers import app_peers
 from session_cluster.shared.history.reading import read_history
 from session_cluster.shared.history.targets import rollback_targets
@@ -131,13 +127,6 @@ class Decision:
         return self.kept_revision.profile
 
     @property
-    def actuator(self) -> str:
-        """The desired Actuator URL as the app's environment file has it, e.g. ":8080/actuator"."""
-        if self.artifact is not None:
-            return actuator_url(self.artifact, self.hosts.settings, self.secrets)
-        return self.kept_revision.actuator
-
-    @property
     def revision(self) -> str:
         """The name of the desired revision; raises RefusedError if there is none."""
         if self.artifact is None:
@@ -158,22 +147,6 @@ class Decision:
             return self.static_folder.version if self.static_folder else ""
         kept = [self.hosts.facts(server).static_of for server in self.hosts.cluster.app]
         return max((versions.get(self.revision, "") for versions in kept if versions), default="")
-
-    @cached_property
-    def written(self) -> WrittenValues:
-        """The timeouts and limits of the settings, and in a deploy also those of the JAR."""
-        return written_values(self.hosts.settings, self.artifact, self.secrets)
-
-    @property
-    def upload_limit_mb(self) -> int:
-        """The largest upload of the desired revision. Only a deploy needs the JAR for it."""
-        if self.artifact is not None:
-            return self.written.upload_limit_mb
-        servers = [self.hosts.facts(server) for server in self.hosts.cluster.app]
-        # If the desired revision has no stored limit, keep that of the running revision.
-        limits = [each.upload_limit_of.get(self.revision) for each in servers]
-        limits += [each.upload_limit_of.get(each.revision or "") for each in servers]
-        return next(filter(None, limits), UPLOAD_MB)
 
     def revision_of(self, member: Member) -> str:
         return (self.hosts.facts(member).revision or "") if self.stays else self.revision
@@ -212,9 +185,7 @@ class Decision:
                 settings, member, peers, self.secrets, artifact, self.static
             ),
             "properties": render_properties(settings),
-            "unit_text": render_unit(
-                settings, self.java(member), self.release, artifact.name, self.written
-            ),
+            "unit_text": render_unit(settings, self.java(member), self.release, artifact.name),
         }
 
     def java(self, member: Member) -> str:

@@ -18,9 +18,11 @@ from session_cluster.shared.cluster.journey import (
     proves_sessions,
     variables,
 )
+from session_cluster.shared.cluster.reported_settings import at_start_page
 from session_cluster.shared.cluster.stored_journey import UnusableJourneyError, restored
 from session_cluster.shared.run.decision import Decision
 from session_cluster.shared.run.hosts import ClusterHosts
+from session_cluster.shared.run.reported import Reports
 
 if TYPE_CHECKING:
     from httpx import URL, Response
@@ -31,8 +33,11 @@ READING_SECONDS = 20
 class Journeys:
     """The journeys for one command. A stored journey is read from its host when first needed."""
 
-    def __init__(self, hosts: ClusterHosts, command: Command, decision: Decision) -> None:
+    def __init__(
+        self, hosts: ClusterHosts, command: Command, decision: Decision, reports: Reports
+    ) -> None:
         self._hosts, self._command, self._decision = hosts, command, decision
+        self._reports = reports
         self.today = hosts.settings.journey
         self._own: dict[tuple[Member, str], list[JourneyStep] | None] = {}
         self._settled: dict[str, list[JourneyStep]] = {}
@@ -48,6 +53,10 @@ class Journeys:
         The second journey, if any, is a fallback. The caller tries the fallback if the first
         journey gets an unexpected response that is not a 5xx error.
         """
+        reported = self._reports.of_revision(revision or self._decision.revision_of(member))
+        return [at_start_page(each, reported) for each in self._in_order(member, revision)]
+
+    def _in_order(self, member: Member, revision: str) -> list[list[JourneyStep]]:
         if revision in self._settled:
             return [self._settled[revision]]
         own = self._own_journey(member, revision)

@@ -11,7 +11,7 @@ from pyinfra.api import Inventory
 
 from roles.agent.slots.environment import CONFIGURE_ACTIONS
 from roles.app.artifact import read_artifact
-from roles.app.packaged_actuator import actuator_url
+from roles.app.packaged_actuator import refuse_open_actuator
 from roles.app.spring import configured_values
 from roles.engine.command import Command
 from roles.engine.errors import RefusedError
@@ -39,6 +39,7 @@ from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.run.decision import Decision
 from session_cluster.shared.run.hosts import ClusterHosts
 from session_cluster.shared.run.record import RunRecord
+from session_cluster.shared.run.reported import Reports
 from session_cluster.shared.run.shared_user import SharedUser
 
 if TYPE_CHECKING:
@@ -85,8 +86,7 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
                 raise RefusedError(error)
             self.desired_release = artifact.release(settings.release_label)
             secrets = app_secrets(settings)
-            # Raises RefusedError if the JAR puts Actuator where the kit can't close it.
-            actuator_url(artifact, settings, secrets)
+            refuse_open_actuator(artifact, settings, secrets)
             if settings.static_folder:
                 ssh_keys = {host.data.get("ssh_key") or "" for host in inventory}
                 refuse_served_secrets(
@@ -101,6 +101,7 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
         self.decision = Decision(self, self.redis, artifact, secrets, stays)
         self.shared_user = SharedUser()
         self.record = RunRecord()
+        self.reports = Reports(self.cluster, self.facts)
         self.lock = DeployLock(self)
 
     # These are imported late, because all imports of this module delay the request for the facts.
@@ -121,7 +122,7 @@ class Run(ClusterHosts, RoleRun[Settings, HostFacts]):
     def journeys(self) -> "Journeys":
         from session_cluster.shared.run.journeys import Journeys
 
-        return Journeys(self, self.command, self.decision)
+        return Journeys(self, self.command, self.decision, self.reports)
 
     @property
     def description(self) -> str:

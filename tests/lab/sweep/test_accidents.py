@@ -14,7 +14,8 @@ import pytest
 from lab import commands
 from lab.light import JAVA
 from roles.agent.limits import RENEW_SECONDS
-from roles.app.spring import SHUTDOWN_SECONDS, SPARE_SECONDS
+from roles.agent.slots.jvm_limits import SPARE_SECONDS
+from roles.app.spring import SHUTDOWN_SECONDS
 from session_cluster.shared.cluster.paths import Paths
 from tests.lab import prometheus, releases
 from tests.lab.accidents import (

@@ -1,7 +1,8 @@
 """Lets a test write the agent's facts like those of the shell, one `name value` line each.
 
 The name is a field of the reply, and a slot's field begins with the slot's name: `blue_port 8080`.
-A tuple or a dictionary has one line for each item. Otherwise the first line wins.
+A tuple, a dictionary or a JVM's report has one line for each item. Otherwise the
+first line wins.
 """
 
 from dataclasses import fields, is_dataclass
@@ -15,8 +16,10 @@ from roles.agent.queries.redis_facts import replication_in
 from roles.agent.redis.facts import FoundReplication, InstalledRedis, RedisUser
 from roles.agent.replies import reply_line
 from roles.agent.slots.accounts import Account
+from roles.agent.slots.environment_file import Environment
 from roles.agent.slots.facts import DeployedApp, SlotFacts
 from roles.agent.slots.names import SLOTS
+from roles.agent.slots.reported import ReportedProperties, parse_reported
 from roles.agent.slots.session_store import SessionStore
 
 
@@ -35,6 +38,9 @@ def _values(kind, found, prefix=""):
 
 
 def _field(kind, texts):
+    if kind is ReportedProperties:
+        lines = "".join(f"{text}\n" for text in texts)
+        return parse_reported(lines, Environment({}, {"Actuator": ":8080/actuator"}))
     if get_origin(kind) is tuple:
         return tuple(_value(get_args(kind)[0], text) for text in texts)
     if get_origin(kind) is dict:

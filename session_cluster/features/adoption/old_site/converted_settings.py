@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from roles.agent.slots.jvm_limits import stop_seconds
 from roles.app.actuator import CONTEXT_PATH, HEALTH_URL_PROPERTIES, PORT
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
@@ -21,7 +22,6 @@ from roles.app.spring import (
     SHUTDOWN_SECONDS,
     canonical,
     reserved_property_error,
-    stop_seconds,
 )
 from roles.engine.known_secrets import remember
 from roles.profile import Profile

@@ -29,6 +29,7 @@ from session_cluster.features.migrations.stored import StoredMigrations
 from session_cluster.features.migrations.wording import planned
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database_urls import EMBEDDED_DATABASE
+from session_cluster.shared.cluster.reported_settings import with_reported
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.output.plan import names
 from session_cluster.shared.visits.walk import StepFailedError
@@ -98,8 +99,9 @@ class Trial:
             self._old = self._start(cluster, arguments)
         except AppError as error:
             return f"can't run: {error}"
-        self.stack.enter_context(load_balancer(cluster, self.folder))
-        local = cluster.settings
+        reported = self._old.reported()
+        self.stack.enter_context(load_balancer(cluster, self.folder, reported))
+        local = with_reported(cluster.settings, reported)
         url = f"{local.scheme}://{local.site_host}"
         self._old_visitor, self._new_visitor = (
             Browser(local, url, local.visitor_port) for _ in range(2)

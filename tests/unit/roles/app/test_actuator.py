@@ -51,23 +51,6 @@ def test_actuator_path_follows_spring_properties(properties: dict[str, Any], bas
 
 
 @pytest.mark.parametrize(
-    ("path", "base"),
-    [
-        ("/shop/actuator/health/readiness", "/shop/actuator"),
-        ("/shop/actuator/health", "/shop/actuator"),
-        ("/shop/actuator/health?group=ready", "/shop/actuator"),
-        # These are not Actuator's health endpoint, so they say nothing about its path.
-        ("/readyz", "/actuator"),
-        ("/api/health", "/actuator"),
-        ("/shop/actuator/healthy", "/actuator"),
-    ],
-)
-def test_readiness_path_reveals_context_path_built_into_jar(path: str, base: str) -> None:
-    actuator = actuator_of({}, readiness_path=path)
-    assert (actuator.readiness, actuator.base) == (path, base)
-
-
-@pytest.mark.parametrize(
     ("properties", "port"),
     [
         ({}, 9090),

@@ -8,14 +8,14 @@ from tests.unit.doubles.lone_server import LoneServer
 DEFAULT = "/actuator/health/readiness"
 
 
-def start(status, description, path=DEFAULT, host="127.0.0.1"):
-    """Return the reply to a start whose app answers with a status, and describes itself."""
+def start(status, description, path=DEFAULT, host="127.0.0.1", at=""):
+    """Return the reply to a start whose app describes itself, and has a status below `at`."""
     server = LoneServer()
 
     def ask(url):
         file = f"{server.layout.slot_runtime}@blue/app"
         server.files.write(file, description.format(port=8080))
-        return ProbeResponse(status)
+        return ProbeResponse(status if f":8080{at}" in url else 404)
 
     server.kernel.ask = ask
     urls = f"# Readiness: {host}:8080{path}\n# Actuator: {host}:8080/actuator\n"
@@ -54,30 +54,28 @@ def test_own_readiness_path_must_answer():
     assert "/up answered 404" in failure(start(404, "ready 1\n", "/up"))
 
 
-@pytest.mark.parametrize(
-    ("place", "said"),
-    [(":{port}/management", "at /management on port"), (":9090/actuator", "on port 9090")],
-)
-def test_actuator_that_nginx_would_not_hide_fails_with_its_place(place, said):
-    found = failure(start(401, f"ready 1\nactuator {place}\n"))
-    assert said in found and "management.endpoints.web.base-path" in found
+@pytest.mark.parametrize("host", ["", "127.0.0.1"])
+def test_readiness_follows_actuator_to_the_reported_path(host):
+    description = "ready 0\nactuator :{port}/api/manage\n"
+    assert not failure(start(200, description, host=host, at="/api/manage/health/readiness"))
+    assert "/api/manage/health/readiness answered 503" in failure(
+        start(503, description, host=host, at="/api/manage/")
+    )
 
 
 @pytest.mark.parametrize("path", [DEFAULT, "/up"])
 @pytest.mark.parametrize(
-    ("place", "is_open"),
+    ("lines", "setting"),
     [
-        (":{port}/actuator", False),
-        (":{port}/actuator/inner", False),
-        (":{port}/actuators", True),
-        (":{port}/shop/actuator", True),
-        (":{port}", True),
-        (":9090/actuator", True),
+        ("actuator :{port}", "management.endpoints.web.base-path"),
+        ("startpage /shop/\nactuator :{port}/shop", "management.endpoints.web.base-path"),
+        ("actuator :{port}/a?b", "management.endpoints.web.base-path"),
+        ("actuator :9090/actuator", "readiness_port"),
+        ("startpage /caf?/", "server.servlet.context-path"),
     ],
 )
-def test_ready_app_fails_if_its_actuator_would_be_open(path, place, is_open):
-    found = failure(start(200, f"ready 1\nactuator {place}\n", path, host=""))
-    assert "Actuator would be open" in found if is_open else not found
+def test_place_that_nginx_cannot_follow_fails_the_start_and_names_the_setting(path, lines, setting):
+    assert setting in failure(start(200, f"ready 1\n{lines}\n", path, host=""))
 
 
 def test_start_passes_on_what_the_app_uses_without_control_characters():

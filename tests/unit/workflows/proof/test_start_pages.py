@@ -106,7 +106,11 @@ class Site:
         facts = host_facts([*lines, f"start_pages {record}"])
         lb = self.run.cluster.lb[0]
         self.pages = StartPages(
-            settings=self.run.settings, lb=lb, facts=facts, ask=self.ask, write_record=self.write
+            current_settings=lambda: self.run.settings,
+            lb=lb,
+            facts=facts,
+            ask=self.ask,
+            write_record=self.write,
         )
 
     def ask(self, lb, requests, patience):
@@ -286,7 +290,7 @@ def test_status_sees_a_front_end_without_its_index(here, agent, tmp_path, monkey
     with edge(tmp_path, own=FRONT_END) as site:
         run = here.run(nginx_site=tmp_path / "own.conf", static_folder=tmp_path / "static")
         pages = StartPages(
-            settings=run.settings,
+            current_settings=lambda: run.settings,
             lb=run.cluster.lb[0],
             facts=host_facts([]),
             ask=partial(ask_site, run),

@@ -38,6 +38,7 @@ from session_cluster.shared.reports.evidence import losses_on_hosts
 from session_cluster.shared.reports.harm import unplanned_harm
 from session_cluster.shared.run.record import RunRecord, Unknown
 from session_cluster.shared.run.redis_history import ObservedRedis
+from session_cluster.shared.run.reported import Reports
 from tests.unit.doubles.app_machine import SESSION_SECONDS
 from tests.unit.doubles.balancer import SETTINGS
 from tests.unit.doubles.examples import site_of
@@ -532,9 +533,10 @@ class Model(RunningSite):
         run = Mock(
             facts=lambda member: (self.facts | self._lb_facts)[member],
             cluster=Mock(app=self.inventory, lb=self.lbs, settings=SITE_SETTINGS),
-            decision=Mock(profile=Profile(profile), actuator=""),
+            decision=Mock(profile=Profile(profile)),
             record=RunRecord(),
         )
+        run.reports = Reports(run.cluster, run.facts)
         self._router, self._progress = Router(run), Progress(run)
         self.started, self._announced_waits = [], None
         self._redis_history = ObservedRedis(SessionStore("", ()), [Member("redis", "redis")])

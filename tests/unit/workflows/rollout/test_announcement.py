@@ -53,6 +53,11 @@ def plan(hosts, tmp_path, monkeypatch):
     return text
 
 
+def test_release_names_the_port_to_which_actuator_moves(plan):
+    release = plan("sticky", "sticky", readiness_port=9090).splitlines()[0]
+    assert re.findall(r"port (\d+)", release) == ["18080", "19090"]
+
+
 def test_ordinary_release_names_each_topic_once(plan):
     facts = ["blue_sessions 3", "blue_unsaveable 0", "blue_can_share yes", "versions 0ld 1.4.0"]
     release, *others = plan("sticky", "sticky", [*facts, "runs_side_by_side yes"]).splitlines()

@@ -1,25 +1,14 @@
-"""The app's paths that nginx blocks during a run."""
+"""What nginx knows about the app during a run."""
 
-import re
 from pathlib import Path
 from zipfile import ZipFile
 
 import pytest
 
 from roles.engine.errors import RefusedError
-from roles.lb.backends import Backend
-from roles.lb.steps import Routing, installed_files
-from roles.profile import Profile
 from session_cluster.rollout.routing import Router
-from session_cluster.shared.run.decision import ANY_SERVER
-from session_cluster.shared.run.run import Run
-from tests.unit.doubles.answering_hosts import AnsweringHosts
-from tests.unit.doubles.examples import KEPT_REVISIONS
 from tests.unit.doubles.jars import write_jar
-from tests.unit.doubles.lb import backends
 from tests.unit.doubles.role import FRESH_HOST
-
-SHOP = {"server.servlet.context-path": "/shop"}
 
 
 def jar_with(folder: Path, management_property: str) -> str:
@@ -30,55 +19,9 @@ def jar_with(folder: Path, management_property: str) -> str:
     return str(path)
 
 
-def blocked(run: Run, is_final: bool = False) -> set[str]:
-    """Return the Actuator paths that nginx blocks, of those in these tests."""
-    app = Router(run).proxied_app(is_final)
-    routing = Routing(run.cluster.lb, backends(), app, is_final=is_final)
-    _, site, *_ = installed_files(run, run.cluster.lb[0], routing)
-    patterns = re.findall(r'location ~ "(.*)"', site.text)
-    paths = ("/actuator", "/shop/actuator", "/old")
-    return {path for path in paths for pattern in patterns if re.search(pattern, path)}
-
-
-def test_old_actuator_paths_stay_blocked_during_the_rollout(
-    hosts: AnsweringHosts, tmp_path: Path
-) -> None:
-    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "actuator :8080/old"]
-    hosts.all_facts["app2"] = [*FRESH_HOST.splitlines(), "actuator 127.0.0.1:9090/actuator"]
-    run = hosts.run(app_jar=str(write_jar(tmp_path / "site.jar")), spring_properties=SHOP)
-    assert blocked(run) == {"/shop/actuator", "/old"}
-    assert blocked(run, is_final=True) == {"/shop/actuator"}
-
-
-def test_rollback_blocks_actuator_path_of_restored_revision(hosts: AnsweringHosts) -> None:
-    kept = [
-        f"{line} :8080/old" if line.startswith("revisions 0ld") else line for line in KEPT_REVISIONS
-    ]
-    for server in ("app1", "app2"):
-        hosts.all_facts[server] = [*FRESH_HOST.splitlines(), *kept, "actuator :8080/shop/actuator"]
-    run = hosts.run("rollback", spring_properties=SHOP)
-    assert blocked(run) == {"/shop/actuator", "/old"}
-    assert blocked(run, is_final=True) == {"/shop/actuator", "/old"}
-
-
-def test_path_in_the_jar_is_blocked_and_stored_for_rollbacks(hosts, tmp_path):
-    run = hosts.run(app_jar=jar_with(tmp_path, "endpoints.web.base-path=/old"), readiness_path="/")
-    assert blocked(run, is_final=True) == {"/actuator", "/old"}
-    assert "# Actuator: :8080/old\n" in run.decision.revision_files(ANY_SERVER)["environment"]
-
-
 def test_port_in_the_jar_is_refused_before_any_change(hosts, tmp_path):
     with pytest.raises(RefusedError, match="Set readiness_port"):
         hosts.run(app_jar=jar_with(tmp_path, "server.port=9090"), readiness_path="/")
-
-
-def test_path_of_a_draining_release_stays_blocked(hosts, tmp_path):
-    old = ["revisions a.1 a x sticky :8080/old", "blue_id 1", "blue_revision a.1"]
-    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), *old]
-    router = Router(hosts.run(app_jar=str(write_jar(tmp_path / "site.jar"))))
-    draining = Backend("1", "192.0.2.11:8080", Profile.STICKY, "draining")
-    assert router.proxied_app(True, [draining]).actuators == {"/actuator", "/old"}
-    assert router.proxied_app(True, []).actuators == {"/actuator"}
 
 
 @pytest.mark.parametrize(

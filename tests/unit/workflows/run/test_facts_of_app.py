@@ -100,7 +100,7 @@ def test_location_of_sessions_is_reported(host: FolderHost) -> None:
     host.write("etc/site.env", environment_of(site))
     host.write("state/slots/blue/checked/environment", environment_of(site))
     found = host.facts()
-    assert (found.profile, found.actuator) == ("clustered", ":8080/actuator")
+    assert (found.profile, found.slot("active").reported.actuator) == ("clustered", "/actuator")
     assert found.slot("active").session_store == STORE
 
 

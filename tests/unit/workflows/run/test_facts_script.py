@@ -92,7 +92,6 @@ def test_state_after_previous_deploys_is_reported(host: FolderHost) -> None:
         host.write(f"state/revisions/{name}/release", f"{name[:2]}\n")
         host.write(f"state/revisions/{name}/fingerprint", f"{fingerprint}\n")
         environment = "# Made by the deploy. Session profile: sticky\n"
-        environment += "# Actuator: :8080/shop/actuator\nA=b\n" if name == "r2.1" else ""
         host.write(f"state/revisions/{name}/environment", environment)
     (host.folder / "state/healthy").symlink_to("revisions/r2.1")
     host.write("redis/loaded", "loaded  -\n")
@@ -101,7 +100,7 @@ def test_state_after_previous_deploys_is_reported(host: FolderHost) -> None:
     assert (found.revision, found.healthy) == ("r2.1", "f2")
     assert found.revisions == (
         Revision("r1.1", "r1", "f1", "sticky"),
-        Revision("r2.1", "r2", "f2", "sticky", ":8080/shop/actuator"),
+        Revision("r2.1", "r2", "f2", "sticky"),
     )
     assert (found.history, found.rolled_back) == (("r1.1", "r3.1", "r2.1"), ("r3.1",))
     assert (found.redis, found.redis_files) == ("loaded", None)

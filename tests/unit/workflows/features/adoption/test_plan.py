@@ -2,18 +2,22 @@
 
 import logging
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
+from roles.agent.slots.reported import ReportedProperties
 from roles.lb.steps import installed_files
 from session_cluster.commands.deploy.printed_plan import _print_sections
 from session_cluster.commands.deploy.rollout import new_rollout
 from session_cluster.features.adoption import old_upstream
 from session_cluster.features.adoption import rollout as adopting
+from session_cluster.features.adoption.actions import call_for
 from session_cluster.features.adoption.state import adoption_errors, is_pending
 from session_cluster.features.adoption.steps import announced_open_ports
 from session_cluster.features.adoption.switch import announced_adoption
 from session_cluster.rollout.goals import goal_of
+from session_cluster.rollout.plan.actions import Action
 from session_cluster.rollout.rollout import Rollout
 from session_cluster.rollout.visitor_effects import NONE_ENDS
 from tests.advice import settings_in
@@ -61,19 +65,33 @@ def test_only_sessions_in_memory_stay_with_the_old_apps(adoption, profile, addre
 def test_plan_says_what_visitors_notice_without_memory_for_both(adoption):
     run = adoption(server=["available_mb 200"])
     rollout = new_rollout(run)
-    said = " ".join(announced_adoption(run.settings, rollout.old_site, run.decision.written))
+    said = " ".join(announced_adoption(run.settings, rollout.old_site))
     assert "503 MB of memory are needed, and 200 MB are available. Requests wait" in said
     losses = {str(place): count for place, count in rollout.plan.losses.items()}
     assert losses == {"in shop.service on app1": None, "in shop.service on app2": None}
     assert adopted(rollout) == []
 
 
+def test_adoption_follows_the_context_path_and_the_timeout_that_the_new_jvm_reports(adoption):
+    run = adoption()
+    rollout = new_rollout(run)
+    rollout._on_each, rollout.runner = Mock(), Mock(take=lambda step: [])
+    start = next(step for step in rollout.plan.steps if step.action is Action.START)
+    reported = ReportedProperties(session_seconds=14400, context_path="/api", start_page="/api/")
+    run.reports.note_start(start.slots[0].revision, reported)
+    rollout._take(start)
+    assert [each.settings.actuator.site for each in rollout._comparisons] == ["/api"]
+    rollout._on_each.assert_called_once()
+
+    run.reports.note_acceptance(start.slots[0].id, True, reported)
+    _, variables = call_for(run, run.cluster.app[0], "drain_old")
+    assert "14400" in variables["guard_program"]
+
+
 def test_plan_says_where_one_jvm_replaces_two(adoption):
     second = ["available_mb 9000", "old_app 8001 300 shop2.service"]
     run = adoption(server=second, adopt_apps=[*OLD, "192.0.2.11:8001"])
-    said = " ".join(
-        announced_adoption(run.settings, new_rollout(run).old_site, run.decision.written)
-    )
+    said = " ".join(announced_adoption(run.settings, new_rollout(run).old_site))
     assert "One JVM replaces the 2 on app1." in said and said.count("One JVM") == 1
 
 

@@ -27,7 +27,7 @@ final class PropertyFinder {
     private static final List<String> WEBFLUX_SIZES = List.of("spring.webflux.multipart.max-disk-usage-per-part",
             "spring.codec.max-in-memory-size", "spring.http.codecs.max-in-memory-size");
     private static final List<String> COOKIE_ATTRIBUTES =
-            List.of("path", "domain", "max-age", "partitioned", "http-only", "secure", "same-site");
+            List.of("path", "domain", "max-age", "partitioned", "http-only", "secure");
     private static final Duration SPRINGS_TIMEOUT = Duration.ofMinutes(30);
     private static final long UNLIMITED = -1;
 
