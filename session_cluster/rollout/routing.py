@@ -7,7 +7,6 @@ long a draining slot may go on serving its existing visitors with the previous r
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
-from time import time
 from typing import TypeVar
 
 from roles.agent.limits import DEFAULT_SESSION_SECONDS, LEAST_LINGER
@@ -74,10 +73,12 @@ class Router:
         # checks since the hosts' facts were read.
         self.accepted_cookies = run.record.cookies
         self.reports = run.reports
-        self._linger_ends = 0
+        self._host_time, self._linger_ends = run.host_time, 0
 
     def begin_linger(self, route: Step, plan: Plan) -> None:
-        self._linger_ends = int(time()) + linger_after(route, self.cluster.settings, plan)
+        self._linger_ends = int(self._host_time()) + linger_after(
+            route, self.cluster.settings, plan
+        )
 
     def timed(self, each: Timed) -> Timed:
         """Replace the planner's placeholder `AFTER_LINGER` with the time when `linger` ends."""
