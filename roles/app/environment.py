@@ -1,5 +1,9 @@
 """Builds the environment variables with which the kit configures the app.
 
+Most variables override the app's own properties, because they must match nginx, Redis or the slots.
+Those with the prefix FALLBACK don't: the kit's library applies them only where the app sets
+nothing.
+
 Some variables depend on the session profile, such as `sticky` (sessions in memory) or `clustered`
 (sessions in Redis). These variables come from templates/app/PROFILE.env.j2.
 """
@@ -7,13 +11,12 @@ Some variables depend on the session profile, such as `sticky` (sessions in memo
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from roles.agent.slots.environment import EXCLUDE
+from roles.agent.slots.environment import EXCLUDE, FALLBACK, KIT_EXCLUSIONS
 from roles.agent.slots.environment_file import parse_environment, quoted
 from roles.agent.slots.jvm_limits import SESSION_TIMEOUT
 from roles.app.actuator import LOOPBACK
 from roles.app.artifact import Artifact
-from roles.app.dependencies import boot_is_before, has_library, keeps_own_sessions
-from roles.app.jar_properties import active_properties, effective, list_elements
+from roles.app.dependencies import boot_is_before, keeps_own_sessions
 from roles.app.proxies import internal_proxies
 from roles.app.settings import AppSettings
 from roles.app.spring import (
@@ -28,7 +31,6 @@ from roles.app.spring import (
     configured_values,
     variable_name,
 )
-from roles.app.written_values import NEW_FORWARDING, WrittenValues, written_values
 from roles.engine.member import Member
 from roles.engine.templates import render
 from roles.site import (
@@ -41,6 +43,11 @@ from roles.site import (
 
 COOKIE = "server.servlet.session.cookie"
 INTERNAL_PROXIES = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES"
+COOKIE_ATTRIBUTES = ("http-only", "secure", "same-site")
+# The timeouts of Spring Session, of a servlet container and of WebFlux.
+TIMEOUTS = ("SPRING_SESSION_TIMEOUT", SESSION_TIMEOUT, "SERVER_REACTIVE_SESSION_TIMEOUT")
+# Asks the library which of the app's own profiles the kit's default profile turns off.
+DEFAULT_PROFILE_MARK = "SESSION_CLUSTER_DEFAULT_PROFILE"
 # The kit sets these properties, but must not print their values, which may contain secrets.
 SECRET = {"spring.data.redis.password", "spring.data.redis.url", "java.opts"}
 # The kit sets these properties if there are several Redis hosts.
@@ -69,26 +76,27 @@ class Peers:
 
 
 def cookie_defaults(uses_tls: bool) -> dict[str, str]:
-    """Return the kit's defaults for server.servlet.session.cookie.*, keyed by attribute name."""
+    """Return the kit's fallbacks for server.servlet.session.cookie.*, keyed by attribute name."""
     # Without TLS, leave `secure` unset. Spring then marks the cookie as Secure depending on the
     # X-Forwarded-Proto header from the load balancers.
     secure = {"secure": "true"} if uses_tls else {}
-    return {"http-only": "true", "same-site": "lax", **secure}
+    return {"http-only": "true", **secure}
 
 
 def configured_cookie_value(settings: AppSettings, attribute: str) -> str | None:
-    """Return the operator's value for a property of the session cookie, such as `name`, or None."""
-    name = f"{COOKIE}.{attribute}"
-    values = configured_values(name, *settings.given_properties)
-    return str(values[-1]) if values else None
+    """Return the operator's value for a property of the session cookie, such as `name`.
+
+    Returns None if there is none, or if it has a placeholder, which only the JVM can resolve.
+    """
+    values = configured_values(f"{COOKIE}.{attribute}", *settings.given_properties)
+    return str(values[-1]) if values and "${" not in str(values[-1]) else None
 
 
 def cookie_attributes(settings: AppSettings, uses_tls: bool) -> dict[str, str]:
-    """Return the session cookie's expected attributes: the kit's defaults, unless overridden."""
-    return {
-        attribute: (configured_cookie_value(settings, attribute) or default).lower()
-        for attribute, default in cookie_defaults(uses_tls).items()
-    }
+    """Return the session cookie's attributes, unless the app sets others than the fallbacks."""
+    configured = {name: configured_cookie_value(settings, name) for name in COOKIE_ATTRIBUTES}
+    given = {name: value.lower() for name, value in configured.items() if value}
+    return cookie_defaults(uses_tls) | given
 
 
 def app_environment(
@@ -102,15 +110,7 @@ def app_environment(
 
     Names follow Spring's rule for environment variables: upper case, _ for dots, no dashes.
     """
-    secrets = secrets or {}
-    written = written_values(settings, artifact, secrets)
-    defaults, timeout = _defaults(settings, peers.uses_tls, written), written.session_timeout
-    profile = _render_profile(settings, peers.redis, artifact, secrets)
-    profile_variables = dict(parse_environment(profile).variables)
-    # The template has merged the kit's and the operator's excluded auto-configurations into one
-    # list. The operator's variables must not overwrite the merged list, so keep the list separate
-    # and apply it after them.
-    excluded = {EXCLUDE: profile_variables.pop(EXCLUDE)} if EXCLUDE in profile_variables else {}
+    defaults = _defaults(settings)
     # Tomcat must also trust the app server's own address, because the health checks connect from
     # that address and send the same X-Forwarded headers as a load balancer.
     if proxies := internal_proxies([*peers.load_balancers, member.address]):
@@ -125,31 +125,21 @@ def app_environment(
         "SERVER_PORT": str(settings.app_port),
         "SERVER_SHUTDOWN": "graceful",
         "SERVER_SSL_ENABLED": "false",
-        # All session stores get the same timeout, so that a swap doesn't change it.
-        **(dict.fromkeys(("SPRING_SESSION_TIMEOUT", SESSION_TIMEOUT), timeout) if timeout else {}),
-        **profile_variables,
+        **(dict.fromkeys(TIMEOUTS, settings.session_timeout) if settings.session_timeout else {}),
+        **({DEFAULT_PROFILE_MARK: "1"} if settings.spring_profiles is None else {}),
+        **parse_environment(_render_profile(settings, peers.redis, artifact)).variables,
+        **{FALLBACK + name: value for name, value in _fallbacks(peers.uses_tls).items()},
     }
     defaults |= peers.redis_defaults
-    if timeout and artifact and _is_reactive(artifact):
-        defaults["SERVER_REACTIVE_SESSION_TIMEOUT"] = timeout
-    names = configured_names(settings.given_properties) | written.left_to_app
-    if canonical(NEW_FORWARDING) in names:
-        del defaults["SERVER_FORWARDHEADERSSTRATEGY"]
-    # Spring Boot 2's aliases must not refer to a variable that the kit leaves out.
-    defaults = {
-        name: value
-        for name, value in defaults.items()
-        if canonical(name) not in written.left_to_app
-    }
+    names = configured_names(settings.given_properties)
     if artifact and boot_is_before(artifact, 3):
         defaults |= boot2_variables(
             environment | defaults, {*names, *map(canonical, settings.app_secrets)}
         )
-    # Drop the default of each property that the operator or the app sets, because an environment
-    # variable would take precedence over that value.
+    # Drop the default of each property that the operator sets, because an environment variable
+    # would take precedence over that value.
     defaults = {name: value for name, value in defaults.items() if canonical(name) not in names}
-    other_secrets = {name: value for name, value in secrets.items() if name not in excluded}
-    return environment | defaults | settings.app_environment | excluded | other_secrets
+    return {**environment, **defaults, **settings.app_environment, **(secrets or {})}
 
 
 def render_redis_lines(settings: AppSettings, redis: RedisConnection) -> str:
@@ -163,19 +153,13 @@ def render_redis_lines(settings: AppSettings, redis: RedisConnection) -> str:
 
 
 def _render_profile(
-    settings: AppSettings,
-    redis: RedisConnection | None,
-    artifact: Artifact | None,
-    secrets: Mapping[str, str],
+    settings: AppSettings, redis: RedisConnection | None, artifact: Artifact | None
 ) -> str:
     if settings.session_profile.in_redis:
         return render_redis_lines(settings, redis) if redis else ""
     # Without Redis sessions, the kit normally disables Spring Session. Leave Spring Session enabled
     # if the app uses it with another store, such as JDBC.
     needed = SESSION_AUTO_CONFIGURATIONS if artifact and keeps_own_sessions(artifact) else ()
-    own_exclusions = _exclusions(settings, secrets)
-    if artifact and not own_exclusions:
-        own_exclusions = packaged_exclusions(artifact, settings)
     return render(
         f"app/{settings.session_profile}.env.j2",
         quoted=quoted,
@@ -187,18 +171,11 @@ def _render_profile(
         session_and_redis_auto_configurations=[
             name for name in REDIS_AUTO_CONFIGURATIONS if name not in needed
         ],
-        own_exclusions=own_exclusions,
     )
 
 
-def _is_reactive(artifact: Artifact) -> bool:
-    return has_library(artifact, "spring-webflux") and not has_library(artifact, "spring-webmvc")
-
-
-def _defaults(settings: AppSettings, uses_tls: bool, written: WrittenValues) -> dict[str, str]:
-    """Return the environment variables that the operator's settings may override."""
-    file_limit_mb = settings.upload_limit_mb or UPLOAD_MB
-    request_limit = f"{written.upload_limit_mb + FORM_ALLOWANCE_MB}MB"
+def _defaults(settings: AppSettings) -> dict[str, str]:
+    """Return the variables that override the app's properties, but not the operator's."""
     actuator, management = settings.actuator, dict[str, str]()
     if actuator.has_own_port:
         management["MANAGEMENT_SERVER_PORT"] = str(actuator.port)
@@ -206,22 +183,7 @@ def _defaults(settings: AppSettings, uses_tls: bool, written: WrittenValues) -> 
         management["MANAGEMENT_SERVER_ADDRESS"] = LOOPBACK
     return {
         **management,
-        "SERVER_FORWARDHEADERSSTRATEGY": "native",
-        SHUTDOWN_PHASE: f"{SHUTDOWN_SECONDS}s",
-        "SPRING_SERVLET_MULTIPART_MAXFILESIZE": f"{file_limit_mb}MB",
-        "SPRING_SERVLET_MULTIPART_MAXREQUESTSIZE": request_limit,
-        "SERVER_TOMCAT_MAXSWALLOWSIZE": request_limit,
-        # Track sessions only by cookie. By default, Tomcat also appends ;jsessionid=… to the URLs
-        # on a visitor's first page, which breaks the forms on that page.
-        "SERVER_SERVLET_SESSION_TRACKINGMODES": "cookie",
-        # Accept headers as large as the load balancers accept.
-        "SERVER_MAXHTTPREQUESTHEADERSIZE": f"{MOST_REQUEST_HEADERS_KB}KB",
-        "SERVER_TOMCAT_MAXHTTPRESPONSEHEADERSIZE": f"{HEADER_BUFFER_KB}KB",
-        **{
-            variable_name(f"{COOKIE}.{key}"): value
-            for key, value in cookie_defaults(uses_tls).items()
-        },
-        "SERVER_TOMCAT_MAXHTTPFORMPOSTSIZE": f"{file_limit_mb + FORM_ALLOWANCE_MB}MB",
+        **(upload_limits(settings.upload_limit_mb) if settings.upload_limit_mb else {}),
         "MANAGEMENT_ENDPOINT_HEALTH_PROBES_ENABLED": "true",
         # Leave Redis out of the readiness check, so that a short Redis outage doesn't take all
         # servers out of rotation at once.
@@ -229,34 +191,48 @@ def _defaults(settings: AppSettings, uses_tls: bool, written: WrittenValues) -> 
     }
 
 
+def _fallbacks(uses_tls: bool) -> dict[str, str]:
+    """Return the variables that give way to any value of the app, without their prefix."""
+    cookie = cookie_defaults(uses_tls)
+    return {
+        "SERVER_FORWARDHEADERSSTRATEGY": "native",
+        SHUTDOWN_PHASE: f"{SHUTDOWN_SECONDS}s",
+        **upload_limits(UPLOAD_MB),
+        # Track sessions only by cookie. By default, Tomcat also appends ;jsessionid=… to the URLs
+        # on a visitor's first page, which breaks the forms on that page.
+        "SERVER_SERVLET_SESSION_TRACKINGMODES": "cookie",
+        # Accept headers as large as the load balancers accept.
+        "SERVER_MAXHTTPREQUESTHEADERSIZE": f"{MOST_REQUEST_HEADERS_KB}KB",
+        "SERVER_TOMCAT_MAXHTTPRESPONSEHEADERSIZE": f"{HEADER_BUFFER_KB}KB",
+        **{variable_name(f"{COOKIE}.{name}"): value for name, value in cookie.items()},
+    }
+
+
+def upload_limits(file_mb: int) -> dict[str, str]:
+    request = f"{file_mb + FORM_ALLOWANCE_MB}MB"
+    return {
+        "SPRING_SERVLET_MULTIPART_MAXFILESIZE": f"{file_mb}MB",
+        "SPRING_SERVLET_MULTIPART_MAXREQUESTSIZE": request,
+        "SERVER_TOMCAT_MAXSWALLOWSIZE": request,
+        "SERVER_TOMCAT_MAXHTTPFORMPOSTSIZE": request,
+    }
+
+
 def plain_names(settings: AppSettings, uses_tls: bool, of_redis: Iterable[str]) -> frozenset[str]:
     """Return the canonical names of the kit's variables whose values are safe to print."""
+    fallbacks = {*_fallbacks(uses_tls), *(name.removeprefix(FALLBACK) for name in of_redis)}
     kit_names = {
         *OWNED,
         *SENTINEL,
         *SSL_BUNDLE,
-        *_defaults(settings, uses_tls, written_values(settings)),
-        *of_redis,
+        *TIMEOUTS,
+        *_defaults(settings),
+        *fallbacks,
+        *(FALLBACK + name for name in fallbacks),
+        *(f"{COOKIE}.{name}" for name in COOKIE_ATTRIBUTES),
+        KIT_EXCLUSIONS,
         EXCLUDE,
+        DEFAULT_PROFILE_MARK,
         INTERNAL_PROXIES,
     }
     return frozenset(map(canonical, kit_names - SECRET))
-
-
-def packaged_exclusions(artifact: Artifact, settings: AppSettings) -> list[str]:
-    """Return the auto-configurations that a JAR's own properties exclude."""
-    properties = active_properties(artifact.documents, settings.active_profiles)
-    return list_elements(effective(properties, EXCLUDE))
-
-
-def _exclusions(settings: AppSettings, secrets: Mapping[str, str]) -> list[str]:
-    """Return the auto-configurations that the operator's settings exclude.
-
-    The kit adds these names to its own value of SPRING_AUTOCONFIGURE_EXCLUDE. Spring doesn't merge
-    lists, so the kit's variable would otherwise override the operator's exclusions.
-    """
-    return [
-        str(name).strip()
-        for value in configured_values(EXCLUDE, *settings.given_properties, secrets)
-        for name in (value if isinstance(value, list) else str(value).split(","))
-    ]

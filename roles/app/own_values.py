@@ -1,7 +1,7 @@
 """Finds out where the kit overrides a Spring property from the app's configuration files.
 
 The module also works out how the settings would preserve the app's values, for `init` and for a
-deploy's warnings. written_values.py has the values that need no setting.
+deploy's warnings.
 """
 
 import json
@@ -11,33 +11,28 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
-from roles.agent.slots.environment import EXCLUDE
-from roles.app.actuator import HEALTH_URL_PROPERTIES, PORT
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.documents import INDEX
+from roles.app.environment import TIMEOUTS, upload_limits
 from roles.app.jar_properties import active_properties, effective, list_elements
 from roles.app.settings import AppSettings
-from roles.app.spring import canonical, configured_names, reserved_property_reason
-from roles.app.written_values import APP_PROPERTIES, TIMEOUTS, UPLOAD_PROPERTIES, bytes_of
+from roles.app.spring import canonical, reserved_property_reason
 from roles.engine.durations import seconds_of
 from roles.engine.installed_files import checksum
 from roles.engine.short_messages import shortened
+from roles.site import UPLOAD_MB
 
 NAMESPACES = ("spring.session.data.redis.namespace", "spring.session.redis.namespace")
-# The properties that `init` copies into spring_properties. nginx, the health checks and `verify`
-# depend on them, also in commands that don't read the JAR.
-SAME_SITE = "server.servlet.session.cookie.same-site"
-COPIED = (SAME_SITE, *(name for name in HEALTH_URL_PROPERTIES if name != PORT))
 # The settings that override the app's properties only if the operator sets them.
 OPTIONAL_SETTINGS = {
     **dict.fromkeys(map(canonical, TIMEOUTS), "session_timeout"),
-    **dict.fromkeys(map(canonical, UPLOAD_PROPERTIES), "upload_limit_mb"),
+    **dict.fromkeys(map(canonical, upload_limits(UPLOAD_MB)), "upload_limit_mb"),
+    canonical("spring.data.redis.timeout"): "redis_timeout_ms",
+    canonical("spring.data.redis.connect-timeout"): "redis_connect_timeout_ms",
 }
-# Properties that are never reported as overridden. EXCLUDE is the list of excluded
-# auto-configurations, which the kit extends but doesn't replace. spring.profiles.active has a
-# separate warning.
-NOT_COMPARED = (EXCLUDE, "spring.profiles.active")
+SIZE = re.compile(r"(-?\d{1,18}) *([KMGT]?B)?")
+BYTES = {None: 1, "B": 1, "KB": 2**10, "MB": 2**20, "GB": 2**30, "TB": 2**40}
 # The properties that `init --adopt` converts into settings of the kit. That command takes over a
 # hand-made site, and reads the values from the app that already runs on the server.
 ADOPTED = (
@@ -56,16 +51,12 @@ ADOPTED = (
 
 @dataclass(frozen=True)
 class Override:
-    """An overridden property: `own` is the app's value in `file`, `used` the effective value.
-
-    `removal` says what to remove from the settings so that the app gets its value, if that works.
-    """
+    """An overridden property: `own` is the app's value in `file`, `used` the effective value."""
 
     name: str
     own: str
     used: str
     file: str
-    removal: str = ""
 
     @property
     def mark(self) -> str:
@@ -84,8 +75,8 @@ class Override:
 
     @property
     def _remedy(self) -> str:
-        if self.removal:
-            return f"To keep it, remove {self.removal}"
+        if setting := OPTIONAL_SETTINGS.get(canonical(self.name)):
+            return f"To keep it, remove {setting} from the settings"
         settings = settings_for({self.name: self.own})
         reason = reserved_property_reason(self.name.replace("spring.redis.", "spring.data.redis."))
         if reason and not settings:
@@ -109,18 +100,13 @@ def overrides(
         *settings.env_file_variables,
     }
     names = {canonical(name) for name in environment.keys() - operator_variables}
-    # Also compare spring_properties, whose values may be outdated copies from an earlier JAR.
-    compared = map(canonical, (*COPIED, *APP_PROPERTIES, *UPLOAD_PROPERTIES))
-    names |= configured_names([settings.spring_properties]).intersection(compared)
-    if not settings.session_timeout:
-        # The kit's variables only repeat the timeout that the app would have without the kit.
-        names -= set(map(canonical, TIMEOUTS))
-    names -= set(map(canonical, NOT_COMPARED))
+    # default_profile.py compares the profiles.
+    names.discard(canonical("spring.profiles.active"))
     if settings.app_user:
         # For an adopted app (`init --adopt` sets app_user), skip the properties that were copied
         # from the running app. For example, the JAR sets a session timeout of 30m, but the old app
         # ran with 2h. The kit's 2h then changes nothing, so a warning would be wrong.
-        names -= {*map(canonical, ADOPTED), *configured_names([settings.spring_properties])}
+        names -= set(map(canonical, ADOPTED))
     documents = artifact.documents + settings.file_documents
     packaged = active_properties(documents, settings.active_profiles, *settings.given_properties)
     packaged = [each for each in packaged if canonical(INDEX.sub("", each.name)) in names]
@@ -139,24 +125,13 @@ def overrides(
             file = shortened(entries[-1].document.file.rpartition("/")[2])
             spelling = INDEX.sub("", entries[-1].name)
             shown = own if is_public else written
-            yield Override(spelling, shown, used, file, _removal(name, settings))
-
-
-def _removal(name: str, settings: AppSettings) -> str:
-    setting = OPTIONAL_SETTINGS.get(name)
-    is_left_to_app = setting or name in map(canonical, APP_PROPERTIES)
-    places = []
-    if is_left_to_app and name in configured_names([settings.spring_properties]):
-        places.append("it from spring_properties")
-    if setting and getattr(settings, setting):
-        places.append(f"{setting} from the settings")
-    return " and ".join(places)
+            yield Override(spelling, shown, used, file)
 
 
 def _normalised_value(name: str, value: str) -> object:
     """Normalise a value, so that spellings such as 30m and 1800 compare as equal."""
-    if name.endswith("size") and (size := bytes_of(value)) is not None:
-        return size
+    if name.endswith("size") and (size := SIZE.fullmatch(value.strip().upper())):
+        return int(size[1]) * BYTES[size[2]]
     if "timeout" in name:
         with suppress(ValueError):
             return seconds_of(value, "s" if name.endswith("sessiontimeout") else "ms")
@@ -179,8 +154,3 @@ def settings_for(properties: Mapping[str, str]) -> dict[str, Any]:
     if re.fullmatch("[0-9]{4,5}", port) and 1024 <= int(port) <= 65_535:
         found["app_port"] = int(port)
     return found
-
-
-def can_be_copied(override: Override) -> bool:
-    """Return whether `init` puts the app's value into spring_properties."""
-    return canonical(override.name) == canonical(SAME_SITE)

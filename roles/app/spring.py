@@ -173,7 +173,7 @@ def _type_error(value: object, path: str) -> str | None:
 def shutdown_error(*settings: Mapping[str, Any]) -> str | None:
     """Return an error message if a shutdown timeout is not a duration with a unit; else None."""
     for value in configured_values(SHUTDOWN_PHASE, *settings):
-        if _spring_seconds(value) is None:
+        if _spring_seconds(value) is None and "${" not in str(value):
             return (
                 f"spring.lifecycle.timeout-per-shutdown-phase is {shown(value)}: expected a "
                 "duration with a unit, such as 45s, 2m or PT1M, because the kit derives systemd's "
@@ -206,7 +206,7 @@ def shutdown_seconds_for(stop: int) -> int:
 
 
 def boot2_variables(environment: Mapping[str, str], configured: Set[str]) -> dict[str, str]:
-    """Return aliases of the kit's environment variables, with the names that Spring Boot 2 reads.
+    """Return aliases of the kit's variables for Redis, with the names that Spring Boot 2 reads.
 
     An example is SPRING_REDIS_HOST=${SPRING_DATA_REDIS_HOST}. Each alias refers to the original
     variable, so that a password or address only has to be changed in one place.
@@ -219,13 +219,8 @@ def boot2_variables(environment: Mapping[str, str], configured: Set[str]) -> dic
     has_own_redis = not configured.isdisjoint(
         map(canonical, ("spring.redis.host", "spring.redis.url"))
     )
-    aliases = {
-        name: _boot2_name(name) for name in environment if not (has_own_redis and "_REDIS_" in name)
+    return {
+        name.replace("_DATA", "", 1).removesuffix("_ENABLED"): f"${{{name}}}"
+        for name in environment
+        if name.startswith("SPRING_DATA_REDIS_") and not has_own_redis
     }
-    return {alias: f"${{{name}}}" for name, alias in aliases.items() if alias != name}
-
-
-def _boot2_name(name: str) -> str:
-    if name.startswith("SPRING_DATA_REDIS_"):
-        return name.replace("_DATA", "", 1).removesuffix("_ENABLED")
-    return name.replace("MAXHTTPREQUESTHEADERSIZE", "MAXHTTPHEADERSIZE")

@@ -1,6 +1,6 @@
 """Computes the Redis settings for the app's environment: address, credentials and timeouts."""
 
-from roles.agent.slots.environment import CONFIGURE_ACTIONS, REDIS_DATA
+from roles.agent.slots.environment import CONFIGURE_ACTIONS, FALLBACK, REDIS_DATA
 from roles.redis.access import redis_places
 from roles.redis.group import RedisGroup
 from roles.redis.sentinel_files import failover_timeout_ms
@@ -48,10 +48,15 @@ def redis_defaults(group: RedisGroup) -> dict[str, str]:
         # the notifications. An external Redis may still need the CONFIG SET.
         **({} if settings.redis_address else dict.fromkeys(CONFIGURE_ACTIONS, "none")),
         # With Lettuce's default timeout, a request would wait a minute for an unresponsive Redis.
-        "SPRING_DATA_REDIS_TIMEOUT": f"{settings.redis_timeout_ms or response}ms",
-        "SPRING_DATA_REDIS_CONNECTTIMEOUT": (
-            f"{settings.redis_connect_timeout_ms or connection}ms"
+        **_timeout("SPRING_DATA_REDIS_TIMEOUT", settings.redis_timeout_ms, response),
+        **_timeout(
+            "SPRING_DATA_REDIS_CONNECTTIMEOUT", settings.redis_connect_timeout_ms, connection
         ),
         # Later runs read this from the stored revision, because they no longer have its JAR.
         **({REDIS_DATA: settings.own_data.text()} if settings.own_data else {}),
     }
+
+
+def _timeout(variable: str, setting: int | None, default: int) -> dict[str, str]:
+    """A setting overrides the app's own timeout, whereas the default gives way to it."""
+    return {variable: f"{setting}ms"} if setting else {FALLBACK + variable: f"{default}ms"}

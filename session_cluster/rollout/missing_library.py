@@ -6,8 +6,9 @@ from session_cluster.shared.run.run import Run
 
 MISSING_LIBRARY = difference_id("missing library")
 NOT_LOADED = (
-    "the JVM runs without the kit's library, so no release or swap can move its sessions, and "
-    "Redis loses changes that the app makes without setAttribute"
+    "the JVM runs without the kit's library, so no release or swap can move its sessions, Redis "
+    "loses changes that the app makes without setAttribute, and the app gets neither the kit's "
+    "fallbacks, such as for forwarded headers, nor its switch for Spring Session"
 )
 ADVICE = (
     "Check that the app is started by Spring Boot 2.7 to 4.2, and that neither java_command nor a "

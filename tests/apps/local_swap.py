@@ -8,6 +8,7 @@ import httpx
 from tenacity import retry, stop_after_delay, wait_fixed
 
 from lab.counting import counter_jar
+from roles.agent.slots.environment import EXCLUDE, FALLBACK, KIT_EXCLUSIONS
 from roles.app.artifact import read_artifact
 from roles.app.files import render_environment
 from roles.profile import Profile
@@ -52,6 +53,9 @@ class LocalSwap:
             "SLOT_SHARED": str(self.folder / "both"),
             "SLOT_UNREADABLE": str(self.folder / "unreadable"),
         }
+        if not has_library:
+            variables = {name.removeprefix(FALLBACK): variables[name] for name in variables}
+            variables[EXCLUDE] = variables.get(KIT_EXCLUSIONS, "")
         if profile.saves_sessions:
             variables |= {
                 "SLOT_ID": slot_id,

@@ -5,6 +5,7 @@ import pytest
 
 from roles.app.environment import app_environment
 from session_cluster.shared.cluster.peers import app_peers
+from setup.library import LOADER
 from tests.apps.local_app import local_app
 from tests.lab.mirror import JAR, Seen, read_seen
 from tests.unit.doubles.examples import cluster
@@ -19,7 +20,11 @@ LARGE = 16_000
 @pytest.fixture(scope="module")
 def client(tmp_path_factory):
     environment = app_environment(SITE.settings, SITE.app[0], app_peers(SITE))
-    local = {"SERVER_ADDRESS": "127.0.0.1", "SPRING_CONFIG_ADDITIONALLOCATION": ""}
+    local = {
+        "SERVER_ADDRESS": "127.0.0.1",
+        "SPRING_CONFIG_ADDITIONALLOCATION": "",
+        "JDK_JAVA_OPTIONS": LOADER,
+    }
     with (
         local_app(tmp_path_factory.mktemp("mirror"), JAR, environment=environment | local) as url,
         httpx.Client(base_url=url, timeout=30) as client,

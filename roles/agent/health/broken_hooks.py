@@ -11,6 +11,10 @@ LOSSES = {
         "Spring Boot",
         "sessions can't be counted, saved or moved, and Redis loses changes in place",
     ),
+    "properties": (
+        "Spring's properties",
+        "the app lacks the kit's fallbacks, such as its upload limit and forwarded headers",
+    ),
     "tomcat": (
         "Tomcat",
         "sessions can't be counted, and no release or swap can move them",

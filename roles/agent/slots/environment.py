@@ -13,11 +13,15 @@ CONFIGURE_ACTIONS = (
 )
 # Marks a revision that keeps its own data in Redis. roles/redis/own_data.py defines the value.
 REDIS_DATA = "SESSION_CLUSTER_REDIS_DATA"
-EXCLUDE = "SPRING_AUTOCONFIGURE_EXCLUDE"
+# The prefix of the variables that the library applies only if the app doesn't set the property.
+FALLBACK = "SESSION_CLUSTER_FALLBACK_"
+# The auto-configurations that the library turns off. The stored revisions of kit 0.8.0 have them in
+# Spring's own variable.
+KIT_EXCLUSIONS, EXCLUDE = "SESSION_CLUSTER_EXCLUDE", "SPRING_AUTOCONFIGURE_EXCLUDE"
 NAMESPACE = "SPRING_SESSION_REDIS_NAMESPACE"
 PASSWORDS = ("SPRING_DATA_REDIS_PASSWORD", "SPRING_DATA_REDIS_SENTINEL_PASSWORD")
 # Patterns for the names of variables.
-ANY_REDIS = re.compile("SPRING_[A-Z_]*(REDIS|SESSIONCLUSTER)")
+ANY_REDIS = re.compile(f"({FALLBACK})?SPRING_[A-Z_]*(REDIS|SESSIONCLUSTER)")
 REDIS_HOSTS = re.compile("SPRING_DATA_REDIS_(HOST|PORT|SENTINEL_[A-Z]*)")
 BOOT2_REDIS_HOSTS = re.compile("SPRING_REDIS_(HOST|PORT|SENTINEL_[A-Z]*)")
 REDIS_PLACE = re.compile(
@@ -33,13 +37,21 @@ def with_profile_of(current: Environment, draining: Environment) -> Environment:
     """
     if current.profile == draining.profile:
         return current
-    of_profile = draining.select(lambda name: name == EXCLUDE or ANY_REDIS.match(name))
-    kept = current.without(lambda name: name == EXCLUDE)
+    kept = current.without(lambda name: name in _exclusions_in(current))
     # The draining JVM must keep the Redis and the namespace that contain its sessions. Unless the
     # operator has changed either, the current Redis password and hosts replace the old ones.
     if _changes_session_store(draining, current):
         kept = kept.without(ANY_REDIS.match)
-    return Environment({**of_profile, **kept.variables}, {**kept.notes, PROFILE: draining.profile})
+    variables = {**draining.select(ANY_REDIS.match), **kept.variables, **_exclusions_in(draining)}
+    return Environment(variables, {**kept.notes, PROFILE: draining.profile})
+
+
+def _exclusions_in(environment: Environment) -> dict[str, str]:
+    """Return the variable with the kit's exclusions, but not one with only the operator's."""
+    if environment.profile.in_redis:
+        return {}
+    name = KIT_EXCLUSIONS if environment.value(KIT_EXCLUSIONS) else EXCLUDE
+    return environment.select(lambda each: each == name)
 
 
 def with_redis_password(old: Environment, password: str) -> Environment:

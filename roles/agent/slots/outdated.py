@@ -10,6 +10,7 @@ revision that is running now.
 import re
 
 from roles.agent.machine.files import Files
+from roles.agent.slots.environment import FALLBACK
 from roles.agent.slots.environment_file import Environment
 
 PROXIES, SECURE = "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES", "SERVER_SERVLET_SESSION_COOKIE_SECURE"
@@ -25,8 +26,10 @@ def with_current_network(
     environment = environment.with_replaced({"SERVER_ADDRESS": address})
     if proxies := running.value(PROXIES):
         environment = environment.with_variables({PROXIES: proxies})
-    if running.variables and environment.value(SECURE) == "true" and not running.value(SECURE):
-        return environment.without(lambda name: name == SECURE)
+    secure = (SECURE, FALLBACK + SECURE)
+    if running.variables and not any(map(running.value, secure)):
+        turned_on = [name for name in secure if environment.value(name) == "true"]
+        return environment.without(lambda name: name in turned_on)
     return environment
 
 

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
+from roles.app.default_profile import ACTIVE, displaced_problem, displaced_profiles
 from roles.app.dependencies import (
     SESSION,
     has_library,
@@ -19,7 +20,6 @@ from session_cluster.shared.cluster.accepting import difference_id
 from session_cluster.shared.cluster.database import bypass_error, drop_problem, drop_remedy
 from session_cluster.shared.cluster.database_urls import bypassing_urls
 from session_cluster.shared.cluster.harms import SESSIONS_IN_MEMORY, Harm, harms_error
-from session_cluster.shared.cluster.jar_checks import ACTIVE, other_profiles
 from session_cluster.shared.cluster.journey import may_have_session
 from session_cluster.shared.cluster.redis_use import (
     cache_changes,
@@ -63,20 +63,15 @@ def refuse_known_harm(run: Run, artifact: Artifact) -> None:
 
 
 def _profile_error(run: Run, artifact: Artifact) -> str:
-    """The kit's default profile may replace the JAR's only if the site already runs with it."""
-    profiles, default = (
-        ",".join(other_profiles(artifact, run.settings)),
-        run.settings.active_profiles,
-    )
-    if not profiles:
+    """The default profile may turn off only those profiles that it already turns off."""
+    if not (profiles := displaced_profiles(artifact, run.settings)):
         return ""
-    running = {app.configuration.value(ACTIVE) for app in running_apps(run)}
-    if not is_first_deploy(run) and running <= {default}:
-        return ""
-    return (
-        f"app_jar has spring.profiles.active={profiles}, but the kit would start it with "
-        f"{default}: set spring_profiles={profiles} or spring_profiles={default}."
+    is_known = not is_first_deploy(run) and all(
+        app.configuration.value(ACTIVE) == run.settings.active_profiles
+        and set(profiles) <= set(displaced_profiles(app.jar.artifact, run.settings))
+        for app in running_apps(run)
     )
+    return "" if is_known else f"app_jar {displaced_problem(profiles)}"
 
 
 def _forced_redis_error(run: Run, artifact: Artifact) -> str:

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from roles.app.artifact import Artifact, is_sample
 from roles.app.built_jars import newer_build_warning
+from roles.app.default_profile import displaced_problem, displaced_profiles
 from roles.app.dependencies import keeps_own_sessions, own_session_store
 from roles.app.environment import COOKIE, configured_cookie_value
 from roles.engine.errors import RefusedError
@@ -21,7 +22,6 @@ from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.database import bypass_errors
 from session_cluster.shared.cluster.facts import FactsOf, HostFacts
 from session_cluster.shared.cluster.harms import harms_error
-from session_cluster.shared.cluster.jar_checks import other_profiles
 from session_cluster.shared.cluster.journey import StartPageStep
 from session_cluster.shared.cluster.paths import Paths
 from session_cluster.shared.cluster.redis_use import (
@@ -73,13 +73,8 @@ def announced_app_warnings(run: Run) -> list[str]:
 
 
 def _profiles(artifact: Artifact, settings: Settings) -> list[str]:
-    profiles = ",".join(other_profiles(artifact, settings))
-    if not profiles:
-        return []
-    return [
-        f"The app runs with the profile {settings.active_profiles}, not with {profiles} as its JAR "
-        "says: set spring_profiles to choose."
-    ]
+    profiles = displaced_profiles(artifact, settings)
+    return [f"The app {displaced_problem(profiles)}"] if profiles else []
 
 
 def _two_stores_warnings(artifact: Artifact) -> list[str]:

@@ -6,10 +6,10 @@ from pathlib import Path
 
 from roles.app.actuator import HEALTH_URL_PROPERTIES
 from roles.app.artifact import Artifact
+from roles.app.default_profile import ACTIVE
 from roles.app.dependencies import boot_version, build_lines, has_library
 from roles.app.jar_properties import active_properties, effective, list_elements
 from roles.engine.short_messages import shortened
-from session_cluster.shared.cluster.jar_checks import ACTIVE
 
 # The version in the name of a JAR, such as shop-1.2.3-SNAPSHOT.jar.
 NUMBERED = re.compile(r"-\d.*$")

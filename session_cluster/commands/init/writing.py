@@ -11,9 +11,8 @@ from roles.app.artifact import Artifact
 from roles.app.built_jars import VERSION, for_any_version
 from roles.app.configuration import Configuration
 from roles.app.dependencies import missing_session_starters
-from roles.app.own_values import can_be_copied, own_settings
+from roles.app.own_values import own_settings
 from roles.app.settings import DEFAULT_PROFILE
-from roles.app.spring import canonical, configured_names
 from roles.engine.errors import RefusedError
 from roles.engine.inventory_file import read_inventory
 from session_cluster.commands.init.advice import app_errors, explain_sticky, site_warnings
@@ -40,7 +39,6 @@ from session_cluster.commands.init.hosts import NamedHosts
 from session_cluster.commands.init.profiles import ask_profiles
 from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
 from session_cluster.shared.cluster.staging import STAGING
-from session_cluster.shared.comparison.overrides import overrides_of
 
 
 def refuse_unusable(inventory: Path) -> None:
@@ -173,7 +171,7 @@ def write_and_report(site: NewSite, cluster: Cluster, inventory: Path) -> None:
 def with_own_values(site: NewSite, artifact: Artifact, draft: Cluster) -> NewSite:
     """Copy values from the app's Spring properties into the site's settings; return the new site.
 
-    The kit controls the app's port, Redis namespace and cookie security, so its defaults would
+    The kit controls the app's port and Redis namespace, so its defaults would
     override the app's values. `draft` holds the site's hosts and original settings.
     """
     own = own_settings(Configuration(artifact, draft.settings, {}))
@@ -182,11 +180,4 @@ def with_own_values(site: NewSite, artifact: Artifact, draft: Cluster) -> NewSit
         for name, value in own.items()
         if name not in site.more and value != getattr(draft.settings, name)
     }
-    settings = draft.settings.model_copy(update=kept)
-    given = configured_names([site.spring_properties])
-    copied = {
-        each.name: each.own
-        for each in overrides_of(replace(draft, settings=settings), artifact, {})
-        if can_be_copied(each) and canonical(each.name) not in given
-    }
-    return replace(site, own_values=kept, spring_properties={**site.spring_properties, **copied})
+    return replace(site, own_values=kept)

@@ -4,7 +4,6 @@ from roles.app.artifact import Artifact
 from roles.app.classes import CLASSES
 from roles.app.dependencies import boot_is_before, boot_version
 from roles.app.documents import Document
-from roles.app.environment import COOKIE, configured_cookie_value, cookie_defaults
 from roles.app.jar_properties import (
     Property,
     active_profiles,
@@ -18,9 +17,7 @@ from roles.engine.short_messages import shortened
 from session_cluster.shared.cluster.cluster import Cluster
 from session_cluster.shared.cluster.settings import Settings
 
-ACTIVE = "spring.profiles.active"
 EXCLUDE = "spring.autoconfigure.exclude"
-MAX_LISTED_PROFILES = 20
 
 
 def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> None:
@@ -33,7 +30,6 @@ def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> No
     documents, given = artifact.documents + settings.file_documents, settings.given_properties
     _refuse_malformed_file(documents, active_profiles(documents, settings.active_profiles, *given))
     properties = active_properties(documents, settings.active_profiles, *given)
-    _refuse_another_cookie(properties, settings)
     if settings.uses_redis:
         _refuse_another_store(properties, settings, is_boot2=boot_is_before(artifact, 3))
 
@@ -57,20 +53,6 @@ def _assignment(found: Property) -> str:
     return f"{shortened(found.name)}={shortened(found.value)} in {shortened(found.document.file)}"
 
 
-def _refuse_another_cookie(properties: list[Property], settings: Settings) -> None:
-    for attribute, default in cookie_defaults(settings.uses_tls).items():
-        name = f"{COOKIE}.{attribute}"
-        found = next(reversed(effective(properties, name)), None)
-        if not found or configured_cookie_value(settings, attribute):
-            continue
-        if str(found.value).lower() != default:
-            raise RefusedError(
-                f"{_owner(found.document)} has {_assignment(found)}, but the kit "
-                f"would override it with {default}. Choose a value in spring_properties, such as "
-                f'{{"{name}": "{default}"}}.'
-            )
-
-
 def _refuse_another_store(properties: list[Property], settings: Settings, is_boot2: bool) -> None:
     profiles = settings.active_profiles or "none"
     advice = (
@@ -87,7 +69,9 @@ def _refuse_another_store(properties: list[Property], settings: Settings, is_boo
             )
     stores = effective(properties, "spring.session.store-type") if is_boot2 else []
     for store in stores:
-        if settings.session_profile.in_redis and "redis" not in str(store.value).lower():
+        # Only the JVM knows the value of a placeholder.
+        may_be_redis = "redis" in str(store.value).lower() or "${" in str(store.value)
+        if settings.session_profile.in_redis and not may_be_redis:
             raise RefusedError(
                 f"{_owner(store.document)} has {_assignment(store)}, so its sessions "
                 f"would not be stored in Redis. {advice}"
@@ -100,19 +84,6 @@ def _refuse_another_store(properties: list[Property], settings: Settings, is_boo
             f"{shortened(exclusions[0].document.file)}), so its sessions would not be stored in "
             f"Redis. {advice}"
         )
-
-
-def other_profiles(artifact: Artifact, settings: Settings) -> list[str]:
-    """Return the Spring profiles that the JAR activates but the kit would not.
-
-    The list is empty if the spring_profiles setting is set, because the operator has then chosen
-    the profiles explicitly.
-    """
-    if settings.spring_profiles is not None:
-        return []
-    profiles = list_elements(effective(active_properties(artifact.documents, ""), ACTIVE))
-    others = [name for name in profiles if name not in settings.active_profiles.split(",")]
-    return list(map(shortened, others[:MAX_LISTED_PROFILES]))
 
 
 def version_error(artifact: Artifact, cluster: Cluster) -> str | None:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 import yaml
 
-from roles.agent.slots.environment import ANY_REDIS, EXCLUDE
+from roles.agent.slots.environment import ANY_REDIS, EXCLUDE, KIT_EXCLUSIONS
 from roles.agent.slots.environment_file import READINESS, STATIC_FILES, Environment
 from roles.agent.slots.outdated import PROXIES
 from roles.app.jar_properties import active_properties
@@ -30,7 +30,7 @@ IN_UNIT = {
 LONGEST_VALUE = 40
 # The variables that depend on the session profile (sessions in memory or in Redis). The plan
 # reports a change of profile separately, and then omits these variables.
-PROFILE_DEPENDENT_VARIABLES = re.compile(f"{ANY_REDIS.pattern}|{EXCLUDE}")
+PROFILE_DEPENDENT_VARIABLES = re.compile(f"{ANY_REDIS.pattern}|{KIT_EXCLUSIONS}|{EXCLUDE}")
 # The variables that depend on the cluster's hosts, such as Redis's address. A rollback doesn't
 # restore their old values, but uses the values for the current hosts. So the plan of a rollback
 # doesn't list these variables.
@@ -160,7 +160,7 @@ class AppChange:
             for name, value in setup.variables.items()
             if canonical(name) not in self.plain_names
             and not PROFILE_DEPENDENT_VARIABLES.match(name)
-            # A value that starts with ${SERVER_ marks a variable that the kit adds for Spring
+            # A value that starts with ${SERVER_ marks a variable that kit 0.8.0 added for Spring
             # Boot 2, such as SERVER_MAXHTTPHEADERSIZE=${SERVER_MAXHTTPREQUESTHEADERSIZE}.
             if name != "JAVA_OPTS" and not value.startswith("${SERVER_")
         }

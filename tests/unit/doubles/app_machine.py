@@ -210,7 +210,7 @@ class AppMachine:
         folder = f"{self.layout.releases}/{slot.revision}"
         if action == "start":
             self.files.make_folder(folder)
-        no_redis = 'SPRING_AUTOCONFIGURE_EXCLUDE="Redis"\n' * (slot.profile == "sticky")
+        no_redis = 'SESSION_CLUSTER_EXCLUDE="Redis"\n' * (slot.profile == "sticky")
         new = {
             "release": slot.revision,
             "environment": f"# Made by the deploy. Session profile: {slot.profile}\n"

@@ -105,7 +105,7 @@ class Jvm:
         self._redis, self._attempt = systemd.redis, None
         self.process, self.release, self.app, self.environment = process, release, app, environment
         self.port = int(environment["SERVER_PORT"])
-        self.profile = "sticky" if "SPRING_AUTOCONFIGURE_EXCLUDE" in environment else "clustered"
+        self.profile = "sticky" if "SESSION_CLUSTER_EXCLUDE" in environment else "clustered"
         has_library = "-javaagent:" in environment.get("JDK_JAVA_OPTIONS", "")
         self._variables = environment if has_library and app.loads_library else {}
         self.id = self._variables.get("SLOT_ID", "")

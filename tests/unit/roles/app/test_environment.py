@@ -1,14 +1,22 @@
 """The app's environment variables and Spring properties."""
 
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 import pytest
 import yaml
 
-from roles.app.environment import COOKIE, cookie_attributes
+from roles.agent.slots.environment import EXCLUDE, FALLBACK, KIT_EXCLUSIONS
+from roles.app.environment import (
+    COOKIE,
+    TIMEOUTS,
+    Peers,
+    configured_cookie_value,
+    cookie_attributes,
+)
 from roles.app.files import render_environment, render_properties, render_unit
-from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
+from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, SHUTDOWN_PHASE, shutdown_error
 from roles.profile import Profile
 from tests.unit.doubles.environments import APP1, APP2, PEERS, SECRET, app_settings, environment
 
@@ -18,7 +26,8 @@ IN_MEMORY: list[Profile] = ["sticky", "local"]
 @pytest.mark.parametrize("profile", ["clustered", *IN_MEMORY])
 def test_session_timeout_applies_in_every_profile(profile: Profile) -> None:
     found = environment(session_profile=profile, session_timeout="7d")
-    assert found["SPRING_SESSION_TIMEOUT"] == found["SERVER_SERVLET_SESSION_TIMEOUT"] == "7d"
+    assert [found[name] for name in TIMEOUTS] == ["7d"] * 3
+    assert environment(session_profile=profile).keys().isdisjoint(TIMEOUTS)
 
 
 @pytest.mark.parametrize("profile", ["clustered", *IN_MEMORY])
@@ -84,24 +93,31 @@ KIT_DEFAULTS = {
 def test_operator_can_override_kit_defaults(name: str) -> None:
     variable = KIT_DEFAULTS[name]
     peers = replace(PEERS, redis_defaults={"SPRING_DATA_REDIS_TIMEOUT": "2500ms"})
-    assert variable in environment(peers=peers)
-    assert variable not in environment(peers=peers, spring_properties={name: "9"})
+    found = partial(environment, peers=peers, upload_limit_mb=20)
+    assert variable in found()
+    assert variable not in found(spring_properties={name: "9"})
     first, _, rest = name.partition(".")
-    assert variable not in environment(peers=peers, spring_properties={first: {rest: "9"}})
-    assert environment(peers=peers, app_environment={variable: "9"})[variable] == "9"
+    assert variable not in found(spring_properties={first: {rest: "9"}})
+    assert found(app_environment={variable: "9"})[variable] == "9"
 
 
-def test_operators_exclusions_are_added_to_the_kits() -> None:
-    spellings: list[dict[str, Any]] = [
-        {"spring.autoconfigure.exclude": "a.B, a.C"},
-        {"spring": {"autoconfigure": {"exclude": ["a.B", "a.C"]}}},
-    ]
-    for properties in spellings:
-        found = environment(session_profile="sticky", spring_properties=properties)
-        excluded = found["SPRING_AUTOCONFIGURE_EXCLUDE"].split(",")
-        assert excluded == [*REDIS_AUTO_CONFIGURATIONS, "a.B", "a.C"]
-        # In clustered, the operator's own properties file is enough.
-        assert "SPRING_AUTOCONFIGURE_EXCLUDE" not in environment(spring_properties=properties)
+def test_only_what_must_match_nginx_redis_and_the_slots_overrides_the_app() -> None:
+    found = environment(session_profile="sticky", peers=Peers(["10.0.0.1"], uses_tls=True))
+    overriding = {name for name in found if name.startswith(("SERVER", "SPRING", "MANAGEMENT"))}
+    assert overriding == {
+        *("SERVER_ADDRESS", "SERVER_PORT", "SERVER_SHUTDOWN", "SERVER_SSL_ENABLED"),
+        *("SPRING_PROFILES_ACTIVE", "SPRING_CONFIG_ADDITIONALLOCATION"),
+        "SERVER_TOMCAT_REMOTEIP_INTERNALPROXIES",
+        "MANAGEMENT_ENDPOINT_HEALTH_PROBES_ENABLED",
+        "MANAGEMENT_ENDPOINT_HEALTH_GROUP_READINESS_INCLUDE",
+    }
+    assert found[f"{FALLBACK}SERVER_SERVLET_SESSION_COOKIE_SECURE"] == "true"
+    assert not [name for name in found if "SAMESITE" in name]
+
+
+def test_operators_exclusions_stay_apart_from_the_kits() -> None:
+    found = environment(session_profile="sticky", app_environment={EXCLUDE: "a.B"})
+    assert (found[EXCLUDE], found[KIT_EXCLUSIONS]) == ("a.B", ",".join(REDIS_AUTO_CONFIGURATIONS))
 
 
 def test_stop_timeout_follows_configured_shutdown_timeout() -> None:
@@ -112,7 +128,7 @@ def test_stop_timeout_follows_configured_shutdown_timeout() -> None:
 
 
 def test_operator_can_override_cookie_attributes() -> None:
-    defaults = {"http-only": "true", "same-site": "lax"}
+    defaults = {"http-only": "true"}
     assert cookie_attributes(app_settings(), uses_tls=False) == defaults
     assert cookie_attributes(app_settings(), uses_tls=True) == {**defaults, "secure": "true"}
     for settings in (
@@ -120,6 +136,19 @@ def test_operator_can_override_cookie_attributes() -> None:
         app_settings(app_environment={"SERVER_SERVLET_SESSION_COOKIE_SAMESITE": "None"}),
     ):
         assert cookie_attributes(settings, uses_tls=False) == {**defaults, "same-site": "none"}
+
+
+def test_placeholders_in_the_settings_are_left_to_spring() -> None:
+    own = {f"{COOKIE}.name": "${NAME:SID}", SHUTDOWN_PHASE: "${PHASE:45s}"}
+    assert configured_cookie_value(app_settings(spring_properties=own), "name") is None
+    assert shutdown_error(own) is None
+
+
+def test_whole_numbers_and_booleans_need_no_quotes() -> None:
+    found = environment(app_environment={"POOL_SIZE": 20, "DEBUG": False})
+    assert (found["POOL_SIZE"], found["DEBUG"]) == ("20", "false")
+    with pytest.raises(ValueError, match="in quotes"):
+        app_settings(app_environment={"VERSION": 1.10})
 
 
 def test_maps_keep_their_order() -> None:

@@ -4,8 +4,8 @@ from pathlib import Path
 from zipfile import ZipFile
 
 from roles.app.artifact import Artifact, read_artifact
-from roles.app.environment import app_environment, packaged_exclusions
-from tests.unit.doubles.environments import APP1, PEERS, app_settings
+from roles.app.configuration import Configuration
+from tests.unit.doubles.environments import app_settings
 from tests.unit.doubles.jars import write_jar
 
 FOLDER = "BOOT-INF/classes/"
@@ -19,10 +19,14 @@ def artifact(folder: Path, files: dict[str, str], classes: str = FOLDER) -> Arti
     return read_artifact(path)
 
 
+def exclusions(jar: Artifact, **settings: object) -> list[str]:
+    return Configuration(jar, app_settings(**settings), {}).values("spring.autoconfigure.exclude")
+
+
 def test_last_document_of_a_file_wins(tmp_path: Path) -> None:
     parts = "spring.autoconfigure.exclude: a.First\n---\nspring.autoconfigure.exclude: a.Last\n"
     jar = artifact(tmp_path, {"application.yml": parts})
-    assert packaged_exclusions(jar, app_settings()) == ["a.Last"]
+    assert exclusions(jar) == ["a.Last"]
 
 
 def test_exclusions_are_read_from_the_file_that_spring_prefers(tmp_path: Path) -> None:
@@ -32,11 +36,5 @@ def test_exclusions_are_read_from_the_file_that_spring_prefers(tmp_path: Path) -
         "config/application.yml": "spring.autoconfigure.exclude: a.Config",
     }
     jar = artifact(tmp_path, files)
-    assert packaged_exclusions(jar, app_settings()) == ["a.Profile"]
-    assert packaged_exclusions(jar, app_settings(spring_profiles="")) == ["a.Config"]
-    # The operator's own list overrides them.
-    settings = app_settings(
-        session_profile="sticky", spring_properties={"spring.autoconfigure.exclude": "a.Own"}
-    )
-    environment = app_environment(settings, APP1, PEERS, jar)
-    assert environment["SPRING_AUTOCONFIGURE_EXCLUDE"].endswith(",a.Own")
+    assert exclusions(jar) == ["a.Profile"]
+    assert exclusions(jar, spring_profiles="") == ["a.Config"]

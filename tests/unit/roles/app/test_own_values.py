@@ -10,7 +10,7 @@ from tests.unit.doubles.environments import APP1, app_settings
 from tests.unit.doubles.jars import write_app
 
 REDIS = RedisConnection(host="192.0.2.21", port=6379, password="kits-secret")
-FORWARDING, SIZE = "server.forward-headers-strategy", "spring.servlet.multipart.maxFileSize"
+SIZE = "spring.servlet.multipart.maxFileSize"
 
 
 def sentences(folder, properties, secrets=None, boot="4.1.0", **changes):
@@ -33,7 +33,6 @@ def test_named_setting_ends_the_override(tmp_path):
     [
         ("server.servlet.session.timeout=28800", {"session_timeout": "1h"}, "session_timeout from"),
         (f"{SIZE}=50MB", {"upload_limit_mb": 20}, "upload_limit_mb from"),
-        (f"{FORWARDING}=framework", {"spring_properties": {FORWARDING: "none"}}, "it from spring"),
     ],
 )
 def test_removing_a_copy_ends_the_override(tmp_path, line, settings, removal):
@@ -61,12 +60,6 @@ def test_jars_value_is_not_recommended_where_a_file_on_the_server_may_have_repla
         tmp_path, packaged, app_user="ubuntu", session_timeout="2h", spring_properties={SIZE: "3MB"}
     )
     assert found.count("The app gets") == 1 and "server.shutdown" in found
-
-
-def test_copy_in_the_settings_does_not_hide_a_new_value_in_the_jar(tmp_path):
-    assert "20MB instead of 50MB" in sentences(
-        tmp_path, f"{SIZE}=50MB", spring_properties={SIZE: "20MB"}
-    )
 
 
 def test_no_secret_is_shown(tmp_path):

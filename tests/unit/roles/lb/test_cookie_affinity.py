@@ -76,7 +76,7 @@ def test_cookie_is_http_only_and_set_once(tmp_path: Path) -> None:
     with edge(tmp_path, balancing="cookie") as site, visitor(site) as client:
         first, second = client.get("/"), client.get("/")
     cookie = SimpleCookie(first.headers.get_list("Set-Cookie")[-1])[COOKIE]
-    assert (cookie["path"], cookie["samesite"], cookie["httponly"]) == ("/", "Lax", True)
+    assert (cookie["path"], cookie["samesite"], cookie["httponly"]) == ("/", "", True)
     assert not cookie["secure"]
     assert "127.0.0" not in cookie.value and "app" not in cookie.value
     assert COOKIE not in second.cookies
@@ -168,11 +168,11 @@ EXPIRES = "Expires=Thu, 01 Jan 2099 00:00:00 GMT"
 @pytest.mark.parametrize(
     ("cookies", "attributes"),
     [
-        (["JSESSIONID=1; Path=/", "other=; Max-Age=0; SameSite=None"], ("Lax", "")),
-        (["JSESSIONID=1", "other=1; Max-Age=5"], ("Lax", "")),
-        (["other=; Max-Age=0; SameSite=None", "JSESSIONID=1; Path=/"], ("Lax", "")),
-        (["OLD_JSESSIONID=1; Max-Age=5"], ("Lax", "")),
-        (["JSESSIONID=deleteMe; Max-Age=0", "JSESSIONID=1; Path=/"], ("Lax", "")),
+        (["JSESSIONID=1; Path=/", "other=; Max-Age=0; SameSite=None"], ("", "")),
+        (["JSESSIONID=1", "other=1; Max-Age=5"], ("", "")),
+        (["other=; Max-Age=0; SameSite=None", "JSESSIONID=1; Path=/"], ("", "")),
+        (["OLD_JSESSIONID=1; Max-Age=5"], ("", "")),
+        (["JSESSIONID=deleteMe; Max-Age=0", "JSESSIONID=1; Path=/"], ("", "")),
         ([f"JSESSIONID=1; {EXPIRES}; Max-Age=9; SameSite=None", "a=; Max-Age=0"], ("None", "9")),
     ],
 )

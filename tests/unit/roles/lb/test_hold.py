@@ -118,4 +118,4 @@ def test_removed_server_keeps_visitors_only_until_linger_ends(site):
 def test_new_session_ends_the_cookie_of_the_other_profile(site, old, new):
     route(site, {})
     response = post(site, f"{old}=1", **{"X-Set-Cookie": f"{new}=2"})
-    assert f"{old}=; Path=/; Max-Age=0; SameSite=Lax" in response.headers.get_list("Set-Cookie")
+    assert f"{old}=; Path=/; Max-Age=0" in response.headers.get_list("Set-Cookie")

@@ -105,7 +105,7 @@ def test_new_session_in_redis_deletes_a_leftover_affinity_cookie(site, sent, app
     with visitor(site) as client:
         response = client.get("/", headers={name: each for name, each in headers.items() if each})
     added = [each for each in response.headers.get_list("Set-Cookie") if each != app_sets]
-    assert added == ["image_studio_server=; Path=/; Max-Age=0; SameSite=Lax"] * is_deleted
+    assert added == ["image_studio_server=; Path=/; Max-Age=0"] * is_deleted
 
 
 @pytest.mark.parametrize(
@@ -124,7 +124,7 @@ def test_outdated_cookie_is_deleted_with_its_path_and_domain(site, app, scopes):
     with visitor(site) as client:
         response = client.get("/", headers={"Cookie": "SESSION=1", "X-Set-Cookie": "JSESSIONID=2"})
     deletions = [each for each in response.headers.get_list("Set-Cookie") if "Max-Age=0" in each]
-    assert deletions == [f"SESSION=; {scope}; Max-Age=0; SameSite=Lax" for scope in scopes]
+    assert deletions == [f"SESSION=; {scope}; Max-Age=0" for scope in scopes]
 
 
 def added_cookies(site, profile, sent, *app_sets):
@@ -159,4 +159,4 @@ def test_added_cookies_work_in_a_frame_if_the_session_cookie_does(site, profile,
 )
 def test_cookie_of_a_moved_session_is_deleted_only_for_a_new_session(site, app_sets, is_deleted):
     added = added_cookies(site, CLUSTERED, f"JSESSIONID={TOMCATS}.{OLD}", *app_sets)
-    assert added == ["JSESSIONID=; Path=/; Max-Age=0; SameSite=Lax"] * is_deleted
+    assert added == ["JSESSIONID=; Path=/; Max-Age=0"] * is_deleted

@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 
 from roles.app.artifact import read_artifact
 from roles.app.configuration import Configuration
+from roles.app.default_profile import displaced_profiles
 from roles.app.documents import read_properties
-from roles.app.environment import packaged_exclusions
 from roles.app.limits import MB, SizeBudget
 from roles.app.spring_yaml import read_yaml
 from roles.engine.errors import RefusedError
@@ -20,7 +20,7 @@ from session_cluster.commands.init.app import placeholder_advice
 from session_cluster.features.migrations.analysis.reading import read_migrations
 from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.database_urls import address, database_name, databases
-from session_cluster.shared.cluster.jar_checks import other_profiles, refuse_packaged_contradictions
+from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions
 from tests.unit.doubles.examples import cluster
 from tests.unit.roles.app.test_jar_properties import FOLDER
 from tests.unit.workflows.cluster.test_limits_of_files import jar_with
@@ -76,9 +76,8 @@ def messages_about(path: Path) -> list[str]:
     configuration = Configuration(artifact, SETTINGS, {})
     for url in databases(configuration).values():
         (address(url) + database_name(url)).encode()
-    "".join(packaged_exclusions(artifact, SETTINGS)).encode()
     read_migrations(artifact, configuration)
-    found = [*placeholder_advice(artifact, "prod"), *other_profiles(artifact, SETTINGS)]
+    found = [*placeholder_advice(artifact, "prod"), *displaced_profiles(artifact, SETTINGS)]
     try:
         refuse_packaged_contradictions(artifact, SETTINGS)
     except RefusedError as error:

@@ -5,10 +5,11 @@ from zipfile import ZipFile
 
 import pytest
 
+from roles.agent.slots.environment import FALLBACK
 from roles.app.artifact import read_artifact
 from roles.app.environment import app_environment
 from roles.app.files import render_environment
-from roles.app.own_values import can_be_copied, overrides
+from roles.app.own_values import overrides
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS, SESSION_AUTO_CONFIGURATIONS
 from roles.profile import Profile
 from session_cluster.shared.cluster.cluster import Cluster
@@ -39,7 +40,7 @@ def test_clustered_configures_redis_for_spring_boot_3_and_4() -> None:
     assert found["SPRING_DATA_REDIS_PASSWORD"] == PASSWORD
     assert found["SPRING_SESSION_REDIS_NAMESPACE"] == "site:session"
     assert found["SPRING_SESSION_DATA_REDIS_NAMESPACE"] == "site:session"
-    assert "SPRING_AUTOCONFIGURE_EXCLUDE" not in found
+    assert "SESSION_CLUSTER_EXCLUDE" not in found
 
 
 def test_clustered_configures_external_redis() -> None:
@@ -69,13 +70,13 @@ def test_app_trusts_ca_of_the_kits_redis() -> None:
     bundle = found["SPRING_DATA_REDIS_SSL_BUNDLE"].upper()
     assert found[f"SPRING_SSL_BUNDLE_PEM_{bundle}_TRUSTSTORE_CERTIFICATE"] == "-----BEGIN …"
     assert "CHACHA20" in found[f"SPRING_SSL_BUNDLE_PEM_{bundle}_OPTIONS_CIPHERS"]
-    assert found["SPRING_DATA_REDIS_CONNECTTIMEOUT"] == "2500ms"
+    assert found[f"{FALLBACK}SPRING_DATA_REDIS_CONNECTTIMEOUT"] == "2500ms"
     assert not [name for name in environment() if "BUNDLE" in name]
 
 
 @pytest.mark.parametrize(("name", "stall"), [("TIMEOUT", 2000), ("CONNECTTIMEOUT", 1000)])
 def test_redis_timeouts_tolerate_stalls_but_fit_five_seconds(name: str, stall: int) -> None:
-    milliseconds = int(environment()[f"SPRING_DATA_REDIS_{name}"].removesuffix("ms"))
+    milliseconds = int(environment()[f"{FALLBACK}SPRING_DATA_REDIS_{name}"].removesuffix("ms"))
     # Each request uses Redis twice.
     assert milliseconds > stall and 2 * milliseconds <= 5000
 
@@ -91,7 +92,7 @@ def test_sessions_in_memory_need_no_redis_settings(profile: Profile) -> None:
     found = environment(session_profile=profile)
     assert not [name for name in found if "REDIS" in name]
     assert PASSWORD not in found.values()
-    excluded = found["SPRING_AUTOCONFIGURE_EXCLUDE"].split(",")
+    excluded = found["SESSION_CLUSTER_EXCLUDE"].split(",")
     assert set(excluded) == set(REDIS_AUTO_CONFIGURATIONS)
 
 
@@ -102,7 +103,7 @@ def test_app_keeps_redis_for_caches_if_sessions_are_in_memory(
     found = environment(session_profile=profile, redis_key_prefixes=["products::"])
     assert found["SPRING_DATA_REDIS_HOST"] == "192.0.2.21"
     assert found["SPRING_DATA_REDIS_PASSWORD"] == PASSWORD
-    excluded = found["SPRING_AUTOCONFIGURE_EXCLUDE"].split(",")
+    excluded = found["SESSION_CLUSTER_EXCLUDE"].split(",")
     assert set(excluded) == set(SESSION_AUTO_CONFIGURATIONS) < set(REDIS_AUTO_CONFIGURATIONS)
 
 
@@ -120,4 +121,4 @@ def test_sample_app_gets_no_warning_about_its_properties_after_init(tmp_path, pr
     site, jar = cluster(session_profile=profile), read_artifact(path)
     variables = app_environment(site.settings, site.app[0], app_peers(site), jar)
     found = overrides(jar, site.settings, variables)
-    assert [each.sentence for each in found if not can_be_copied(each)] == []
+    assert [each.sentence for each in found] == []

@@ -101,7 +101,7 @@ def test_properties_in_the_files_count_like_the_operators_others(site):
         "application-dev.yml": "server.servlet.context-path: /dev",
         "application.properties": "spring.servlet.multipart.max-file-size=50MB",
     }
-    found = site(files=files)
+    found = site(files=files, upload_limit_mb=20)
     variables = app_environment(found.settings, found.app[0], Peers([]))
     assert found.settings.actuator.site == "/shop" and variables["SERVER_PORT"] == "8080"
     assert "SPRING_SERVLET_MULTIPART_MAXFILESIZE" not in variables

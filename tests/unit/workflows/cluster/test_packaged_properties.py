@@ -1,15 +1,14 @@
 """Spring properties in a JAR: used, or refused by name before the deploy changes any host."""
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from roles.app.artifact import Artifact
-from roles.app.environment import app_environment
 from roles.app.spring import REDIS_AUTO_CONFIGURATIONS
 from roles.engine.errors import RefusedError
 from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions
-from session_cluster.shared.cluster.peers import app_peers
 from tests.unit.doubles.examples import cluster
 from tests.unit.roles.app.test_jar_properties import FOLDER, artifact
 
@@ -155,18 +154,21 @@ def test_properties_are_found_in_wars_too(tmp_path: Path) -> None:
         ("application.yml", f"spring.autoConfigure.EXCLUDE: [a.B, {SESSION}]"),
     ],
 )
-def test_exclusions_in_jar_are_kept_unless_sessions_need_them(
+def test_exclusions_in_jar_are_accepted_unless_sessions_need_them(
     tmp_path: Path, file: str, text: str
 ) -> None:
     jar = artifact(tmp_path, {file: text})
     message = refusal(jar)
     assert message and message.startswith(f"app_jar excludes {SESSION} (spring.autoconfigure")
     assert f"in {FOLDER}{file}" in message and refusal(jar, session_profile="sticky") is None
-    configured = cluster(session_profile="sticky")
-    environment = app_environment(
-        configured.settings, configured.app[0], app_peers(configured), jar
-    )
-    assert environment["SPRING_AUTOCONFIGURE_EXCLUDE"].split(",") == [
-        *REDIS_AUTO_CONFIGURATIONS,
-        "a.B",
-    ]
+
+
+@pytest.mark.parametrize(("store", "is_refused"), [("jdbc", True), ("${STORE}", False)])
+def test_placeholder_is_not_taken_for_another_store(tmp_path: Path, store, is_refused) -> None:
+    jar = artifact(tmp_path, {"application.yml": f"spring.session.store-type: {store}"})
+    assert bool(refusal(replace(jar, libraries={"spring-boot-2.7.18.jar"}))) == is_refused
+
+
+def test_cookie_attributes_of_the_jar_are_accepted(tmp_path: Path) -> None:
+    cookie = "server.servlet.session.cookie: {same-site: none, http-only: '${HIDDEN:false}'}"
+    assert refusal(artifact(tmp_path, {"application.yml": cookie})) is None

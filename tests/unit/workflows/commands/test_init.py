@@ -140,8 +140,8 @@ def test_settings_of_the_jar_are_copied(folder: Path) -> None:
         ("active=prod,dev", True),
         ("active=@activatedProperties@", True),
         ("active=${PROFILE:dev}", True),
-        # The kit's default, prod, replaces Spring's fallback.
-        ("default=dev", False),
+        ("default=dev", True),
+        ("active=${SPRING_PROFILES_ACTIVE:prod}", False),
     ],
 )
 def test_developers_profile_is_not_copied_without_a_terminal(folder, line, is_open):
@@ -328,20 +328,20 @@ def test_domain_needs_a_decision_about_https_without_a_terminal(folder, domain):
 
 @pytest.mark.thorough
 def test_only_values_that_the_kit_controls_become_settings(folder):
-    cookie = {"server.servlet.session.cookie.same-site": "strict"}
     own = {
+        "server.servlet.session.cookie.same-site": "strict",
         "spring.servlet.multipart.max-request-size": "100MB",
         "server.forward-headers-strategy": "framework",
         "server.servlet.session.timeout": "8h",
         "server.port": "${PORT:9000}",
     }
-    lines = [f"{name}={value}" for name, value in (own | cookie).items()]
+    lines = [f"{name}={value}" for name, value in own.items()]
     build(folder, *LIBRARIES, application="\n".join(lines))
     assert init({**APP, **HOSTS}).exit_code == 0
     with open_target(str(folder / "production.py")) as target:
         settings = target.cluster.settings
     assert (settings.session_timeout, settings.upload_limit_mb) == (None, None)
-    assert (settings.app_port, settings.spring_properties) == (9000, cookie)
+    assert (settings.app_port, settings.spring_properties) == (9000, {})
 
 
 def test_staging_site_must_name_its_own_servers(folder):

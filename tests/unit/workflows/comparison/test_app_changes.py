@@ -64,7 +64,11 @@ def deploy(tmp_path, monkeypatch):
             {"files": {"application.yml": "shop.token: new"}},
             "Properties: ~ shop.token Files: ~ application.yml   - key.p12",
         ),
-        ({"spring_profiles": "eu"}, "Variables: ~ SPRING_PROFILES_ACTIVE (prod → eu)"),
+        (
+            {"spring_profiles": "eu"},
+            "Variables: ~ SPRING_PROFILES_ACTIVE (prod → eu)   "
+            "- SESSION_CLUSTER_DEFAULT_PROFILE (1)",
+        ),
         ({"app_java_opts": "-Dkey=new"}, "Variables: ~ JAVA_OPTS"),
         ({"app_heap_percent": 40}, "Service: ~ app_heap_percent (50 → 40)"),
     ],

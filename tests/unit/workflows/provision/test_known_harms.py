@@ -34,6 +34,7 @@ from tests.unit.doubles.role import FRESH_HOST
 BOOT, SESSION, JDBC = "spring-boot-4.0.0", "spring-session-data-redis-4", "spring-session-jdbc-4"
 URL, AUTO = "spring.datasource.url", "spring.jpa.hibernate.ddl-auto"
 SHOP = f"{URL}=jdbc:postgresql://db/shop\n"
+OWN_PROFILE = "spring.profiles.default=secure"
 UPLOADS = "/srv/uploads"
 HAS_UPLOADS = f"running_folders {UPLOADS}"
 
@@ -241,10 +242,16 @@ def test_start_fails_if_the_release_has_turned_spring_session_off(site, facts, f
     assert not problem or not start(**settings_in(problem.reason, "no sessions, add"))
 
 
-@pytest.mark.parametrize(("running", "is_refused"), [("secure", True), ("prod", False)])
-def test_default_profile_must_not_replace_the_running_one(site, running, is_refused):
-    site.runs("sticky", environment=f'SPRING_PROFILES_ACTIVE="{running}"\n')
-    assert bool(site.refusal("spring.profiles.active=secure")) == is_refused
+@pytest.mark.parametrize(
+    ("running", "running_jar", "is_refused"),
+    [("secure", OWN_PROFILE, True), ("prod", OWN_PROFILE, False), ("prod", "", True)],
+)
+def test_default_profile_turns_off_only_what_it_already_does(
+    site, running, running_jar, is_refused
+):
+    site.runs("sticky", environment=f'SPRING_PROFILES_ACTIVE="{running}"\n', jar=running_jar)
+    assert bool(site.refusal(f"{OWN_PROFILE}\nnext=release")) == is_refused
+    assert not site.refusal(OWN_PROFILE, spring_profiles="prod")
 
 
 def test_only_a_new_url_that_bypasses_the_operators_database_is_refused(site):

@@ -4,7 +4,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from roles.agent.slots.environment import EXCLUDE, with_profile_of
+from roles.agent.slots.environment import EXCLUDE, KIT_EXCLUSIONS, with_profile_of
 from roles.agent.slots.environment_file import (
     APP_FILES,
     PROFILE,
@@ -157,6 +157,14 @@ def test_secret_of_several_lines_survives_the_merge_of_two_profiles():
     clustered = Environment(key, {PROFILE: "clustered"})
     merged = with_profile_of(Environment({"A": "b"}, {PROFILE: "sticky"}), clustered)
     assert parse_environment(environment_text(merged)) == ({**key, "A": "b"}, clustered.notes)
+
+
+@pytest.mark.parametrize("name", [KIT_EXCLUSIONS, EXCLUDE], ids=["now", "stored by 0.8.0"])
+def test_kits_exclusions_follow_the_draining_profile(name):
+    sticky = Environment({name: "Session"}, {PROFILE: "sticky"})
+    clustered = Environment({}, {PROFILE: "clustered"})
+    assert with_profile_of(clustered, sticky) == sticky
+    assert with_profile_of(sticky, clustered) == clustered
 
 
 def sent_environment(run, site, is_recovery=False):

@@ -1,5 +1,6 @@
 """A rollback on a host that has changed, and what failed releases leave there."""
 
+from roles.agent.slots.environment import FALLBACK
 from roles.agent.slots.environment_file import Environment
 from roles.agent.slots.outdated import PROXIES, SECURE, with_current_network
 from tests.unit.workflows.rollout.model import Model
@@ -14,6 +15,9 @@ def test_revision_gets_todays_address_proxies_and_protocol():
         PROXIES: r"a|b\.c",
     }
     assert with_current_network(old, old, "192.0.2.1") == old
+    with_tls = Environment({FALLBACK + SECURE: "true"})
+    assert with_current_network(old, with_tls, "192.0.2.1") == old
+    assert not with_current_network(with_tls, Environment({"OWN": "new"}), "").variables
 
 
 def test_failed_releases_do_not_pile_up():

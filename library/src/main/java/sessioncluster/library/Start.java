@@ -6,6 +6,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.ClassUtils;
 import sessioncluster.library.copying.Heap;
 import sessioncluster.library.hooks.JvmState;
+import sessioncluster.library.hooks.PropertyHooks;
 import sessioncluster.library.hooks.PropertyQuery;
 import sessioncluster.library.hooks.SpringHooks;
 import sessioncluster.library.hooks.UnusedRedisBeans;
@@ -33,6 +34,7 @@ public final class Start implements ApplicationContextInitializer<ConfigurableAp
         JVM.slot.attempt(Hook.SPRING, Hook.SPRING.task, () -> {
             JVM.copying.code.addCaller();
             JVM.copying.singletons.add(context);
+            context.getBeanFactory().addBeanPostProcessor(new PropertyHooks(JVM.slot, context));
             SpringHooks hooks = new SpringHooks(JVM, context);
             context.getBeanFactory().addBeanPostProcessor(hooks);
             context.addApplicationListener(hooks);

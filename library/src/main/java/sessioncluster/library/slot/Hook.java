@@ -8,6 +8,7 @@ import java.util.Locale;
  */
 public enum Hook {
     SPRING("hook into this version of Spring"),
+    PROPERTIES("add the kit's fallbacks to the app's properties"),
     TOMCAT("hook into this version of Tomcat"),
     ACCEPT_COUNT("raise Tomcat's accept-count"),
     BUFFERING("ask nginx to buffer large responses"),
