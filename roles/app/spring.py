@@ -64,11 +64,6 @@ ACCEPTED = "a string, a number, true or false, null, a list or a dictionary"
 SHUTDOWN_PHASE = "SPRING_LIFECYCLE_TIMEOUTPERSHUTDOWNPHASE"
 # The time limit of each phase of Spring's shutdown, such as finishing open requests.
 SHUTDOWN_SECONDS = 20
-# systemd's stop timeout allows for this many phases: finishing open requests, stopping background
-# work such as queue listeners, and stopping the beans that the requests and listeners use.
-SHUTDOWN_PHASES = 3
-# Extra time for the JVM to exit.
-SPARE_SECONDS = 10
 # Matches a duration with a unit, in Spring's syntax. A plain number is rejected, because Spring
 # would read it as milliseconds.
 SPRING_TIME = re.compile(r"(?i)[0-9]+([num]?s|[mhd])|P([0-9]+D)?(T[0-9.HMS]+)?")
@@ -193,16 +188,6 @@ def _spring_seconds(value: object) -> int | None:
         return ceil(seconds_of(value)) if SPRING_TIME.fullmatch(str(value)) else None
     except ValueError:
         return None
-
-
-def stop_seconds(shutdown_seconds: int) -> int:
-    """Return how long systemd waits for an app to stop."""
-    return SHUTDOWN_PHASES * shutdown_seconds + SPARE_SECONDS
-
-
-def shutdown_seconds_for(stop: int) -> int:
-    """Return the timeout of one shutdown phase with which systemd waits `stop` seconds or more."""
-    return ceil((stop - SPARE_SECONDS) / SHUTDOWN_PHASES)
 
 
 def boot2_variables(environment: Mapping[str, str], configured: Set[str]) -> dict[str, str]:

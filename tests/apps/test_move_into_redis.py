@@ -18,8 +18,8 @@ from websockets.sync.client import connect
 
 from lab.counting import counter_jar
 from lab.visitor_threads import VisitorThreads
+from roles.agent.limits import DEFAULT_SESSION_SECONDS
 from roles.agent.machine.network import PROBE, TEST_HEADER
-from roles.app.written_values import written_values
 from roles.profile import Profile
 from tests.apps.counter_visitors import Visitor, cookie_in, eventually
 from tests.apps.local_swap import ALL_MOVED, NEW_ID, OLD_ID, SECRET, both_slots, local_swap
@@ -153,7 +153,7 @@ def test_idle_time_goes_on(swap):
     eventually(lambda: time() > last_request + 2)
     swap.give("move")
     expiry = int(swap.redis.ask("PEXPIRETIME", swap.key_of(visitor.cookie))) / 1000
-    timeout = written_values(swap.settings).session_seconds
+    timeout = swap.settings.session_timeout_seconds or DEFAULT_SESSION_SECONDS
     assert expiry == pytest.approx(last_request + timeout, abs=1)
 
 

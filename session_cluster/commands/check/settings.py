@@ -28,7 +28,7 @@ from session_cluster.commands.check.messaging import (
 )
 from session_cluster.commands.check.processes import LOOPBACK, reserve, unused_port
 from session_cluster.commands.check.scratch import safe_settings
-from session_cluster.commands.init.app import fixed_url_properties, is_fixed, own_profiles
+from session_cluster.commands.init.app import actuator_port_property, is_fixed, own_profiles
 from session_cluster.shared.cluster.cluster import GROUPS, Cluster, build_cluster
 from session_cluster.shared.cluster.settings import Settings
 from session_cluster.shared.cluster.validation import refuse_own_data
@@ -69,7 +69,7 @@ def _read_site(jar: str | None, inventory: str, data: Sequence[str]) -> Cluster:
     host_data = {
         "session_profile": "sticky" if missing_session_starters(artifact) else "clustered",
         "spring_profiles": profiles if profiles and is_fixed(profiles) else None,
-        "spring_properties": fixed_url_properties(artifact, profiles or DEFAULT_PROFILE),
+        "spring_properties": actuator_port_property(artifact, profiles or DEFAULT_PROFILE),
         "tls": "self_signed",
         "server_names": [SITE_NAME],
     }

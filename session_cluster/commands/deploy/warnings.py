@@ -58,7 +58,7 @@ def announced_app_warnings(run: Run) -> list[str]:
         *_profiles(artifact, settings),
         *(_journey(artifact, settings) if is_first_deploy(run) else []),
         *_two_stores_warnings(artifact),
-        *_unrouted_steps(settings),
+        *_unrouted_steps(run),
     ]
     return [
         *map(ToDo, to_do),
@@ -95,12 +95,16 @@ def _default_server_warnings(run: Run) -> list[str]:
     ]
 
 
-def _unrouted_steps(settings: Settings) -> list[str]:
+def _unrouted_steps(run: Run) -> list[str]:
+    settings = run.reports.settings
     own = settings.own_site
     paths = [step.path for step in settings.journey if own and not visitors_path(own, step.path)]
     if not paths:
         return []
     if isinstance(settings.journey[-1], StartPageStep):
+        # Only a JVM knows where the start page is.
+        if not run.reports.current.start_page:
+            return []
         return [
             f"{settings.nginx_site} doesn't pass {paths[0]} to the app, so `verify` can check no "
             "session: set a `journey` with a page that it does pass."

@@ -13,7 +13,6 @@ from typing import Any
 import click
 from pydantic import TypeAdapter, ValidationError
 
-from roles.app.actuator import CONTEXT_PATH
 from roles.app.artifact import Artifact, read_artifact
 from roles.app.built_jars import jars_of_project, only_match
 from roles.engine.errors import RefusedError
@@ -193,11 +192,8 @@ def _private_key(typed: str) -> str:
     return path
 
 
-def ask_journey(answers: Answers, places: Mapping[str, str]) -> list[dict[str, object]]:
-    """Ask for a test user, and return the steps that log this user in; [] without a user.
-
-    `places` holds the Spring properties that determine the site's URLs, such as the context path.
-    """
+def ask_journey(answers: Answers, context_path: str) -> list[dict[str, object]]:
+    """Ask for a test user, and return the steps that log this user in; [] without a user."""
     question = "A test user for the health checks (empty: none)"
     user = answers.ask("login", question, "")
     if not user:
@@ -208,7 +204,7 @@ def ask_journey(answers: Answers, places: Mapping[str, str]) -> list[dict[str, o
         "TEST_PASSWORD",
         valid_variable,
     )
-    site = places.get(CONTEXT_PATH, "").removesuffix("/")
+    site = context_path.removesuffix("/")
     page = answers.ask("page", "A page that differs after the login", f"{site}/", _valid_path)
     shown = answers.ask("shows", "Text that this page shows only after a login", user)
     return [{"get": page, "login": [user, f"{{env:{variable}}}"]}, {"get": page, "shows": shown}]

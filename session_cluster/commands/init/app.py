@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from roles.app.actuator import HEALTH_URL_PROPERTIES
+from roles.app.actuator import PORT
 from roles.app.artifact import Artifact
 from roles.app.default_profile import ACTIVE
 from roles.app.dependencies import boot_version, build_lines, has_library
@@ -25,11 +25,10 @@ def own_profiles(artifact: Artifact) -> str:
     return ",".join(list_elements(effective(active_properties(artifact.documents, ""), ACTIVE)))
 
 
-def packaged_url_properties(artifact: Artifact, profiles: str) -> dict[str, str]:
-    """Return the JAR's properties that determine the URLs of the site and of Actuator."""
-    properties = active_properties(artifact.documents, profiles)
-    found = {name: effective(properties, name) for name in HEALTH_URL_PROPERTIES}
-    return {name: str(entries[-1].value) for name, entries in found.items() if entries}
+def packaged_value(artifact: Artifact, profiles: str, name: str) -> str:
+    """Return a property as the JAR's own files have it, with its placeholders; "" if unset."""
+    entries = effective(active_properties(artifact.documents, profiles), name)
+    return str(entries[-1].value) if entries else ""
 
 
 def is_fixed(value: str) -> bool:
@@ -37,19 +36,15 @@ def is_fixed(value: str) -> bool:
     return "${" not in value
 
 
-def fixed_url_properties(artifact: Artifact, profiles: str) -> dict[str, str]:
-    found = packaged_url_properties(artifact, profiles)
-    return {name: value for name, value in found.items() if is_fixed(value)}
+def actuator_port_property(artifact: Artifact, profiles: str) -> dict[str, str]:
+    """Return Actuator's separate port, which the kit must know before it starts two JVMs."""
+    port = packaged_value(artifact, profiles, PORT)
+    return {PORT: port} if port.isdecimal() else {}
 
 
 def placeholder_advice(artifact: Artifact, profiles: str) -> Iterator[str]:
-    """Yield advice for each URL property in the JAR that contains a placeholder."""
-    for name, value in packaged_url_properties(artifact, profiles).items():
-        if not is_fixed(value):
-            yield (
-                f"The JAR has {name}={shortened(value)}: set {name} in spring_properties in "
-                "group_data/."
-            )
+    if not is_fixed(port := packaged_value(artifact, profiles, PORT)):
+        yield f"The JAR has {PORT}={shortened(port)}: set readiness_port in group_data/."
 
 
 def missing_libraries(artifact: Artifact, wanted: Sequence[str]) -> Iterator[str]:

@@ -7,6 +7,7 @@ from tempfile import TemporaryDirectory
 
 import click
 
+from roles.app.actuator import CONTEXT_PATH
 from roles.app.artifact import Artifact
 from roles.app.built_jars import VERSION, for_any_version
 from roles.app.configuration import Configuration
@@ -27,8 +28,10 @@ from session_cluster.commands.init.answers import (
     ask_tls,
 )
 from session_cluster.commands.init.app import (
+    actuator_port_property,
     description,
-    fixed_url_properties,
+    is_fixed,
+    packaged_value,
     public_endpoints,
     suggested_name,
 )
@@ -125,14 +128,14 @@ def _ask_site(answers: Answers, artifact: Artifact, is_staging: bool) -> NewSite
     )
     site, profiles = ask_login(answers, site), ask_profiles(answers, artifact)
     active_profiles = profiles or DEFAULT_PROFILE
-    url_properties = fixed_url_properties(artifact, active_profiles)
-    journey = ask_journey(answers, url_properties)
+    context_path = packaged_value(artifact, active_profiles, CONTEXT_PATH)
+    journey = ask_journey(answers, context_path if is_fixed(context_path) else "")
     return replace(
         site,
         has_chosen_name=answers.is_given("name"),
         public_endpoints=public_endpoints(artifact),
         spring_profiles=profiles,
-        spring_properties=url_properties,
+        spring_properties=actuator_port_property(artifact, active_profiles),
         journey=journey,
         database=ask_database(answers, artifact, active_profiles, is_staging),
     )

@@ -123,13 +123,13 @@ PROFILE_FILES = {
 }
 
 
-def test_settings_of_the_jar_are_copied(folder: Path) -> None:
+def test_profile_of_the_jar_is_copied_but_not_its_context_path(folder: Path) -> None:
     build(folder, *LIBRARIES, application="spring.profiles.active=prod", **PROFILE_FILES)
     init({**APP, **HOSTS, "login": "smoke"})
     with open_target(str(folder / "production.py")) as target:
         settings = target.cluster.settings
     assert settings.spring_profiles == "prod"
-    assert settings.actuator.readiness == "/shop/actuator/health/readiness"
+    assert settings.spring_properties == {}
     assert settings.journey[-1].path == "/shop/"
 
 
