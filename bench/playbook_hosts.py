@@ -65,7 +65,8 @@ def _wanted_by(other: str, unit_file: str) -> list[str]:
 def _slot_paths(paths: Paths) -> list[str]:
     """Return the paths of the one slot that restarts in place use."""
     unit, systemd = paths.slot_unit_file("blue"), _folder(_folder(paths.slot_options))
-    drop_ins = [paths.slot_options, paths.unit_options, f"{unit}.d/00-release.conf"]
+    own = (f"{unit}.d/{name}.conf" for name in ("00-release", "10-mounts"))
+    drop_ins = [paths.slot_options, paths.unit_options, *own]
     return [
         *(_folder(systemd), systemd, *map(_folder, drop_ins), *drop_ins),
         *(unit, f"{paths.slot_unit_file('')}.d", paths.supervisor_unit_file, paths.sum_unit_file),

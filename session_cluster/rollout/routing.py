@@ -76,9 +76,8 @@ class Router:
         self._host_time, self._linger_ends = run.host_time, 0
 
     def begin_linger(self, route: Step, plan: Plan) -> None:
-        self._linger_ends = int(self._host_time()) + linger_after(
-            route, self.cluster.settings, plan
-        )
+        seconds = linger_after(route, self.cluster.settings, plan)
+        self._linger_ends = int(self._host_time()) + seconds
 
     def timed(self, each: Timed) -> Timed:
         """Replace the planner's placeholder `AFTER_LINGER` with the time when `linger` ends."""
