@@ -60,6 +60,10 @@ LOCATIONS = ("spring.config.location", "spring.config.additional-location")
 BEFORE_ANY_FILE = tuple(map(canonical, ("spring.config", "spring.cloud.bootstrap")))
 # Finds the kind of an import that isn't on the host, such as configserver.
 REMOTE_IMPORT = re.compile(r"(?:^|,)(?:optional:)?+(?!file:|classpath:|configtree:|env:)([\w-]+):")
+CHECK_VALUES = (
+    "Before you deploy, check spring_profiles, session_profile, session_namespace and the settings "
+    "of Redis, and give the journey a login: `session-cluster docs moving-in`."
+)
 # Matches the files of an embedded database, which only one process can open at a time.
 DATABASE = re.compile(r".*\.(db|sqlite3?|lck|lock)")
 OPTION_WITH_PORT = re.compile(
@@ -115,8 +119,12 @@ def carry_over(
     _carry_user_and_directory(carried, instance.process, defaults)
     _carry_redis(carried, instance.process, started, answer, artifact)
     _carry_paths(carried, instance, started, answer, ports)
-    _carry_defaults(carried, answer, has_both_schemes)
-    _name_unknown_values(carried, answer, artifact)
+    if gap := _gap_in(answer):
+        (carried.to_do if boot_version(artifact) else carried.notes).append(
+            f"{gap}. {CHECK_VALUES}"
+        )
+    else:
+        _carry_defaults(carried, answer, has_both_schemes)
     # Suppose the old app has both the argument --shop.mode=a and the variable SHOP_MODE=b. Spring
     # uses "a". The kit moves arguments into a configuration file, which has a lower precedence than
     # variables and -D options. The new app would then use "b", so drop such variables and options.
@@ -226,8 +234,6 @@ def _carry_redis(
 
 def _carry_defaults(carried: Carried, answer: SpringAnswer, has_both_schemes: bool) -> None:
     """Keep Spring's defaults where the app sets no value, and the kit's default would do harm."""
-    if answer.failure:
-        return
     if not answer.value(*FORWARDING):
         carried.properties[FORWARDING[0]] = "none"
     # With the kit's Secure cookie, visitors over plain HTTP would have no session.
@@ -235,17 +241,13 @@ def _carry_defaults(carried: Carried, answer: SpringAnswer, has_both_schemes: bo
         carried.properties[SECURE_COOKIE] = "false"
 
 
-def _name_unknown_values(carried: Carried, answer: SpringAnswer, artifact: Artifact) -> None:
+def _gap_in(answer: SpringAnswer) -> str:
+    """Return why some of the old app's properties are unknown; "" if all are known."""
     if answer.failure:
-        problem = f"Spring didn't report the old app's properties ({answer.failure})"
-    elif remote := REMOTE_IMPORT.search(answer.value(IMPORTS)):
-        problem = f"The old app imports properties from {remote[1]}, which `init` doesn't contact"
-    else:
-        return
-    (carried.to_do if boot_version(artifact) else carried.notes).append(
-        f"{problem}. Before you deploy, check spring_profiles, session_profile, session_namespace "
-        "and the settings of Redis, and give the journey a login: `session-cluster docs moving-in`."
-    )
+        return f"Spring didn't report the old app's properties ({answer.failure})"
+    if remote := REMOTE_IMPORT.search(answer.value(IMPORTS)):
+        return f"The old app imports properties from {remote[1]}, which `init` doesn't contact"
+    return ""
 
 
 def _carry_config_locations(started: LaunchConfiguration) -> None:

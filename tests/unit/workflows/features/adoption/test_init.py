@@ -155,8 +155,9 @@ def test_nothing_is_guessed_if_spring_does_not_answer(carry):
     [("a.yml,optional:configserver:http://localhost", True), ("optional:file:a.yml", False)],
 )
 def test_import_that_needs_the_network_is_named(carry, imports, is_named):
-    to_do = carry(java(), {"spring.config.import": imports}).to_do
-    assert ["configserver" in each for each in to_do] == [True] * is_named
+    carried = carry(java(), {"spring.config.import": imports})
+    assert ("configserver" in str(carried.to_do)) == is_named
+    assert carried.properties == ({} if is_named else AS_BEFORE)
 
 
 def test_options_count_wherever_java_takes_them_from(carry):
