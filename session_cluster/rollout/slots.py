@@ -47,6 +47,7 @@ from session_cluster.shared.cluster.redis_sessions import is_configured_redis
 from session_cluster.shared.cluster.secrets import secrets_in_settings
 from session_cluster.shared.cluster.stored_journey import stored_text
 from session_cluster.shared.run.run import Run
+from session_cluster.shared.run.running_drops import allowed_ids
 
 # The reason why a server's revision changed, as recorded in the server's history.
 # "restore" means that a failed deploy was undone.
@@ -161,6 +162,7 @@ class SlotController:
             redis_fault=slot.redis_fitness.fault,
             prefixes=slot.prefixes,
             id_lines=id_lines,
+            allowed_ids=" ".join(allowed_ids(self.run)),
             keep_releases=settings.keep_releases,
             seconds=seconds,
             migration_lines=LINES,

@@ -68,6 +68,7 @@ from roles.agent.slots.revisions import (
     read_list,
     visible_names,
 )
+from roles.agent.slots.schema_drops import is_guarded, stored_drops
 from roles.agent.slots.shared_files import shared_files
 from roles.agent.slots.slot import HostSlot, is_bypassed, is_suspended, read_slots, user_in
 
@@ -220,6 +221,8 @@ def _running(
         release=release,
         cookie=files.line(f"{slot.files}/cookie"),
         cookie_scope=reported_cookie_scope(files, slot),
+        is_guarded=is_guarded(files, slot.files),
+        drops=stored_drops(files, slot),
         process=process,
         jvm=remembered_jvm(files, slot) if is_restarting else name_of_jvm(machine, slot, process),
         mb=machine.processes.megabytes(process),

@@ -17,19 +17,15 @@ from roles.agent.slots.layout import Layout
 # An extracted JAR has its classes at the root. Names with spaces don't fit into `file_lines`.
 CONFIGURATION = re.compile(r"(?:(?:BOOT|WEB)-INF/classes/)?(\S+\.(?:properties|ya?ml))")
 # A file with another name matters only if the app imports it, unlike a file of translations.
-RELEVANT_NAME = re.compile(r"(config/)?(application|hibernate)[^/]*")
+RELEVANT_NAME = re.compile(r"(config/)?application[^/]*")
 RELEVANT_CONTENT = re.compile(rb"(?m)^spring[.:]")
 BUFFER_BYTES = 2**16
-# The name of the requested script in the reply.
-SCRIPT = "script"
-CLASS_PATH = ("", "BOOT-INF/classes/", "WEB-INF/classes/")
 
 
 class ReleaseQuery(NamedTuple):
-    """The name of the release to read. `script` asks for that file instead of the configuration."""
+    """The name of the release to read."""
 
     release: str
-    script: str = ""
 
 
 class ReleaseContent(NamedTuple):
@@ -71,17 +67,9 @@ def main(machine: Machine, layout: Layout, asked: ReleaseQuery) -> ReleaseConten
         with ZipFile(BufferedReader(_HostFile(files, path, status.size), BUFFER_BYTES)) as archive:
             names = [*archive.namelist(), *files.names(f"{folder}/lib")]
             libraries = tuple(basename(name) for name in names if name.endswith(".jar"))
-            found = (
-                _script(archive, asked.script) if asked.script else _configuration_files(archive)
-            )
-            return ReleaseContent(file_lines(found), libraries)
+            return ReleaseContent(file_lines(_configuration_files(archive)), libraries)
     except (BadZipFile, EOFError, zlib.error):
         raise FailedError(f"{path} is damaged") from None
-
-
-def _script(archive: ZipFile, name: str) -> dict[str, bytes]:
-    paths = {root + name for root in CLASS_PATH}.intersection(archive.namelist())
-    return {SCRIPT: archive.read(min(paths))} if paths else {}
 
 
 def _configuration_files(archive: ZipFile) -> dict[str, bytes]:

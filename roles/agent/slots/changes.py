@@ -34,6 +34,7 @@ from roles.agent.slots.saved_sessions import (
     offer_saved,
     stop_and_save,
 )
+from roles.agent.slots.schema_drops import store_reported_drops
 from roles.agent.slots.slot import (
     BYPASSED,
     HostSlot,
@@ -152,6 +153,7 @@ def accept(machine: Machine, slot: HostSlot, lost: int | None) -> HostSlot:
     install_stop_timeout(files, candidate)
     if _unit_files(files, candidate) != earlier_unit:
         machine.systemd.reload()
+    store_reported_drops(files, candidate)
     files.remove(slot.path("lost"), slot.runtime(".hung"))
     if files.exists(slot.path("checked")):
         files.move(slot.path("checked"), slot.path("former"))

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from roles.agent.slots.accounts import Account
 from roles.agent.slots.names import SLOTS, State
 from roles.agent.slots.reported import ReportedProperties
+from roles.agent.slots.schema_drops import ReportedDrop
 from roles.agent.slots.session_store import SessionStore
 from roles.profile import Profile
 
@@ -116,6 +117,9 @@ class SlotFacts:
     is_outdated: bool = False
     # The path and domain of Spring Session's cookie, as in Set-Cookie; "" if the JVM reports none.
     cookie_scope: str = ""
+    # Whether the library has looked for drops of the schema, and the accepted ones that it found.
+    is_guarded: bool = False
+    drops: tuple[ReportedDrop, ...] = ()
     # The next four facts are set only by the inspection before a swap to Redis.
     # Why Java's serialization can't store an attribute in Redis, so that new visitors would fail.
     redis_fault: str = ""

@@ -16,6 +16,7 @@ from roles.agent.slots.environment_file import (
 from roles.agent.slots.jvm_limits import stop_seconds, stop_seconds_in
 from roles.agent.slots.reported import read_reported
 from roles.agent.slots.resuming import resume_permit
+from roles.agent.slots.schema_drops import allowed_drops
 from roles.agent.slots.slot import HostSlot, user_in
 
 JAVA_OPTIONS = "JDK_JAVA_OPTIONS"
@@ -62,6 +63,7 @@ def install_variables(files: Files, slot: HostSlot, must_load: int = 0) -> None:
         "SLOT_SAVED": f"{slot.sessions_folder}/saved.ser",
         "SLOT_SHARED": layout.shared_sessions,
         "SLOT_UNREADABLE": layout.unreadable,
+        "SLOT_ACCEPTED": allowed_drops(files, slot),
         "SPRING_CONFIG_ADDITIONALLOCATION": f"{app_files_location}file:{slot.properties}",
     }
     if port := own_port(environment.note(ACTUATOR), environment, record.port):

@@ -42,6 +42,7 @@ from roles.agent.slots.reply import ActionFailure, SlotReply, StartedApp
 from roles.agent.slots.reported import read_reported, store_reported, unusable_start_page
 from roles.agent.slots.revisions import (
     has_intact_revision,
+    healthy_revision,
     keep_as_healthy,
     remove_old,
     remove_unused_releases,
@@ -52,6 +53,7 @@ from roles.agent.slots.saved_sessions import (
     outcome,
     saved_counts,
 )
+from roles.agent.slots.schema_drops import REFUSAL, allow_drops, is_guarded, refusal_in
 from roles.agent.slots.slot import (
     HostSlot,
     SlotRecord,
@@ -114,6 +116,8 @@ class SlotOrder(NamedTuple):
     prefixes: str
     # The IDs of the sessions that this server moves out of Redis, one per line.
     id_lines: str
+    # The IDs that allow the next JVM to drop the schema, separated by spaces.
+    allowed_ids: str
     keep_releases: int
     # The action `log` returns the JVM's log, starting this many seconds before the action began.
     seconds: int
@@ -434,11 +438,17 @@ class Actions:
             changes.copy_active_revision(files, slot, folder)
         elif self._order.how == "deploy":
             write_new_revision(files, folder, self._new)
+            allow_drops(files, folder, self._order.allowed_ids.split())
             remove_unused_releases(files, slot.layout, self._new.release)
         elif has_intact_revision(self._machine, slot.layout, revision):
             address = self._checks.url_address.strip("[]")
             copy_kept_revision(files, slot.layout, revision, folder, self._new)
             adapt_to_hosts(files, slot.layout, folder, self._redis, address)
+            # An old revision's allowance doesn't cover the data that the site has gained since. A
+            # recovery, and the restart of an earlier kit's revision, only start what has just run.
+            is_restart = revision == healthy_revision(files, slot.layout)
+            if self._order.how == "rollback" and (is_guarded(files, folder) or not is_restart):
+                allow_drops(files, folder, self._order.allowed_ids.split())
         else:
             self._fail(f"start: revision {revision} is missing or incomplete on this server")
         return folder
@@ -481,6 +491,8 @@ class Actions:
 
     def _fail_start(self, reason: str) -> NoReturn:
         """Fail with the causes that a different kind of rollout might avoid."""
+        if refusal := refusal_in("\n".join(self._logged(REFUSAL))):
+            raise ActionFailedError(ActionFailure(f"start: {refusal}"))
         files, conflict = self._machine.files, "".join(self._logged(CONFLICTS)[:1])
         if files.exists(self._slot.runtime(".full")):
             conflict = "the host ran short of memory"

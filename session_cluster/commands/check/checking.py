@@ -21,7 +21,6 @@ from session_cluster.commands.check.scratch import scratch_password
 from session_cluster.commands.check.stages import Stages
 from session_cluster.commands.init.app import description
 from session_cluster.commands.init.database import LOCK_ADVICE, unlocked_job_warnings
-from session_cluster.shared.cluster.database import ddl_warnings
 from session_cluster.shared.cluster.database_urls import address, database_name, password_in
 from session_cluster.shared.cluster.jar_checks import refuse_packaged_contradictions
 from session_cluster.shared.cluster.journey import proves_sessions
@@ -86,9 +85,6 @@ def _findings_before_start(
     """Yield the findings that need no running app. `servers` is as in `check_app`."""
     for problem in unlocked_job_warnings(artifact, configuration_of(settings), servers):
         yield Finding("job", problem, LOCK_ADVICE, severity="warning")
-    for warning in ddl_warnings(artifact, settings):
-        problem, _, fix = warning.partition(". ")
-        yield Finding("database", f"{problem}.", fix, severity="warning")
     if keeps_own_sessions(artifact):
         problem = f"The app stores its sessions with {own_session_store(artifact)}, not in Redis."
         yield Finding("redis", problem, "Deploy it in sticky.", severity="warning")

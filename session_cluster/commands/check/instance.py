@@ -16,6 +16,7 @@ from roles.agent.machine.files import Files
 from roles.agent.slots.description import broken_hooks_in
 from roles.agent.slots.environment_file import Environment
 from roles.agent.slots.reported import ReportedProperties, parse_reported
+from roles.agent.slots.schema_drops import refusal_in
 from roles.app.artifact import read_artifact
 from roles.app.dependencies import has_library
 from roles.app.environment import app_environment
@@ -151,6 +152,7 @@ class LocalApp:
             **(actuator if settings.actuator.has_own_port else {}),
             "SERVER_PORT": str(self.port),
             "SLOT_RUNTIME": str(self._runtime),
+            "SLOT_ACCEPTED": settings.accept_differences,
             "SPRING_CONFIG_ADDITIONALLOCATION": self._write_configuration(),
         }
         return {name: self._with_local_paths(value) for name, value in variables.items()}
@@ -213,7 +215,7 @@ class LocalApp:
         files = Files()
         paths = possible_logs_in(files, [str(self.disk)])
         log = "\n".join(with_lines_of_files(output.split("\n"), files, paths, self._ignored_until))
-        cause = root_cause(log)
+        cause = refusal_in(log) or root_cause(log)
         if not (UNREACHABLE.match(cause) and DRIVER_ERROR.search(log)):
             return cause
         # The database is unreachable. The root cause may only say "Connection refused", so append

@@ -10,7 +10,7 @@ from roles.profile import Profile
 
 Kind = Literal[
     "start", "journey", "redis", "serialization", "unsaved", "race", "size", "state", "cookie",
-    "redirect", "websocket", "job", "database", "migration", "library",
+    "redirect", "websocket", "job", "migration", "library",
 ]  # fmt: skip
 # The setups in which the command tests the app: a single server, then each session profile.
 STAGES = ("one server", Profile.STICKY, Profile.CLUSTERED)

@@ -12,12 +12,12 @@ from roles.app.dependencies import (
     missing_session_starters,
     own_session_store,
 )
-from roles.app.schema_drops import database_url, schema_drops
+from roles.app.schema_drops import certain_drop, database_url
 from roles.engine.errors import RefusedError
 from session_cluster.commands.deploy.forbidden_paths import forbidden_path_harms
 from session_cluster.commands.deploy.separate_folders import separate_folder_harms
 from session_cluster.shared.cluster.accepting import difference_id
-from session_cluster.shared.cluster.database import bypass_error, drop_problem, drop_remedy
+from session_cluster.shared.cluster.database import bypass_error, drop_error
 from session_cluster.shared.cluster.database_urls import bypassing_urls
 from session_cluster.shared.cluster.harms import SESSIONS_IN_MEMORY, Harm, harms_error
 from session_cluster.shared.cluster.journey import may_have_session
@@ -30,7 +30,12 @@ from session_cluster.shared.cluster.redis_use import (
 from session_cluster.shared.run.accepted_before import accepted_before
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.run.running_apps import running_apps
-from session_cluster.shared.run.running_drops import DropAtStop, drops_at_stop
+from session_cluster.shared.run.running_drops import (
+    JPA_DROP,
+    DropAtStop,
+    allowed_ids,
+    drops_at_stop,
+)
 
 COPY_ADVICE = (
     "To keep the data, copy the database under another name, and set the copy's URL as "
@@ -53,7 +58,7 @@ def refuse_known_harm(run: Run, artifact: Artifact) -> None:
     lasting = [*_denied_redis(run, artifact), *separate_folder_harms(run)]
     harms = [
         *_lost_session_store(run, artifact),
-        *_dropped_schema(run, artifact, configuration),
+        *_dropped_schema(run, configuration),
         *_wrong_database(run, configuration),
         *(each for each in lasting if each.id not in accepted_before(run)),
         *forbidden_path_harms(run, artifact),
@@ -118,33 +123,33 @@ def _store_of(artifact: Artifact) -> str | None:
     return SESSION if has_library(artifact, SESSION) else own_session_store(artifact)
 
 
-def _dropped_schema(run: Run, artifact: Artifact, configuration: Configuration) -> Iterator[Harm]:
-    drops, running = schema_drops(artifact, configuration), drops_at_stop(run, configuration)
-    has_old_app = any(run.facts(server).has_old_app for server in run.cluster.app)
-    for drop in drops:
-        text = f"{drop_problem(drop)} {drop_remedy(drop)}"
+def _dropped_schema(run: Run, configuration: Configuration) -> Iterator[Harm]:
+    drop, running = certain_drop(configuration), drops_at_stop(run, configuration)
+    if not drop:
+        yield from map(_drop_by_running_release, running)
+    elif JPA_DROP not in allowed_ids(run):
+        text = drop_error(drop)
+        has_old_app = any(run.facts(server).has_old_app for server in run.cluster.app)
         # Turning the property off would lead straight to the running app's drop. An app that the
         # kit hasn't started probably has the same JAR.
-        if any(each.drop for each in running) or (has_old_app and drop.at_stop):
+        if any(each.setting for each in running) or (has_old_app and drop.at_stop):
             text += f" But the running app will still drop the tables when it stops. {COPY_ADVICE}"
-        yield Harm(text, difference_id("schema"))
-    if not drops:
-        yield from map(_drop_by_running_release, running)
+        yield Harm(text, JPA_DROP)
 
 
 def _drop_by_running_release(found: DropAtStop) -> Harm:
-    app, drop = found
+    app, setting = found
     release = f"The running release {app.slot.release} on {app.server.name}"
-    if drop is None:
+    if not setting:
         return Harm(
             f"{release} can't be read ({app.jar.unread}), so the kit doesn't know whether it drops "
             "its tables when it stops, as with ddl-auto=create-drop. Run the command again.",
             difference_id("unread release", app.slot.release),
         )
     return Harm(
-        f"{release} has {drop.name}={drop.value}, so it drops the tables when this deploy stops "
-        f"it. {COPY_ADVICE} If you deploy without a copy, the old release stops first, and the "
-        "new one must create the tables again.",
+        f"{release} has {setting}, so it drops the tables when this deploy stops it. "
+        f"{COPY_ADVICE} If you deploy without a copy, the old release stops first, and the new one "
+        "must create the tables again.",
         difference_id("schema at stop"),
     )
 

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 
-from roles.app.schema_drops import drops_in
+from roles.app.schema_drops import certain_drop
 from session_cluster.shared.cluster.accepting import difference_id
 from session_cluster.shared.cluster.harms import Harm
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.run.running_apps import restored_app
-from session_cluster.shared.run.running_drops import drops_at_stop
+from session_cluster.shared.run.running_drops import JPA_DROP, allowed_ids, drops_at_stop
 
 
 def schema_harms(run: Run) -> Iterator[Harm]:
@@ -17,24 +17,24 @@ def schema_harms(run: Run) -> Iterator[Harm]:
     if jar.unread:
         yield _unread(release, jar.unread)
         return
-    drops = drops_in(jar.artifact, configuration, jar.read)
-    for drop in drops:
-        yield Harm(
-            f"The rollback would restore {release} with {drop.name}={drop.value}, which drops the "
-            f'app\'s tables when it starts. Deploy that JAR with "{drop.name}": '
-            f'"{drop.safe_value}" instead (--data app_jar=…), or choose another revision with '
-            "--data release=NAME.",
-            difference_id("schema"),
-        )
-    for app, at_stop in [] if drops else drops_at_stop(run, configuration):
-        if at_stop is None:
+    if drop := certain_drop(configuration):
+        if JPA_DROP not in allowed_ids(run):
+            yield Harm(
+                f"The rollback would restore {release} with {drop.name}={drop.value}, which drops "
+                f'the app\'s tables when it starts. Deploy that JAR with "{drop.name}": "update" '
+                "instead (--data app_jar=…), or choose another revision with --data release=NAME.",
+                JPA_DROP,
+            )
+        return
+    for app, setting in drops_at_stop(run, configuration):
+        if not setting:
             yield _unread(app.slot.release, app.jar.unread)
             continue
         yield Harm(
-            f"The running release {app.slot.release} on {app.server.name} has {at_stop.name}="
-            f"{at_stop.value}, so it drops the tables when this rollback stops it. To keep the "
-            "data, copy the database under another name, and deploy the earlier JAR with the "
-            "copy's URL as spring.datasource.url.",
+            f"The running release {app.slot.release} on {app.server.name} has {setting}, so it "
+            "drops the tables when this rollback stops it. To keep the data, copy the database "
+            "under another name, and deploy the earlier JAR with the copy's URL as "
+            "spring.datasource.url.",
             difference_id("schema at stop"),
         )
 

@@ -15,7 +15,7 @@ from roles.app.artifact import Artifact
 from roles.app.configuration import Configuration
 from roles.app.hibernate import schema_mode
 from roles.app.revisions import has_stored_revision, revisions_after
-from roles.app.schema_drops import schema_drops
+from roles.app.schema_drops import schema_drop
 from roles.engine.member import Member
 from roles.engine.steps.once import Once
 from session_cluster.features.migrations.analysis.judging import judge
@@ -34,7 +34,7 @@ from session_cluster.features.migrations.stored import (
 )
 from session_cluster.features.migrations.verdicts import ANY_RELEASE, Verdict
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.run.running_drops import drops_at_stop
+from session_cluster.shared.run.running_drops import JPA_DROP, allowed_ids, drops_at_stop
 
 Method = Literal["", "compatible", "breaking"]
 Setting = Literal["auto", "compatible", "breaking"]
@@ -164,9 +164,9 @@ def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Cha
     desired, setting = run.migrations.planned(), run.settings.migrations
     changes = compare(desired, [read_list(run, s, name, desired) for name, s in replaced.items()])
     configuration = Configuration(artifact, run.settings, run.decision.secrets)
-    if schema_drops(artifact, configuration) or any(
-        each.drop for each in drops_at_stop(run, configuration)
-    ):
+    # Without the allowance, the new JVM would stop instead, so the old one can keep serving.
+    drops_at_start = schema_drop(configuration) and JPA_DROP in allowed_ids(run)
+    if drops_at_start or any(each.setting for each in drops_at_stop(run, configuration)):
         return replace(changes, drops_schema=True, method="breaking")
     if all(run.facts(server).release == run.decision.release for server in replaced.values()):
         # The JAR is unchanged, and only the settings differ. There can still be new migrations, if

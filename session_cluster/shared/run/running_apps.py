@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 from dataclasses import dataclass
-from functools import cache, partial
+from functools import cache
 from io import BytesIO
 from pathlib import Path
 from zipfile import ZipFile
@@ -10,7 +10,7 @@ from zipfile import ZipFile
 import yaml
 
 from roles.agent.queries import read_release
-from roles.agent.queries.read_release import SCRIPT, ReleaseContent, ReleaseQuery
+from roles.agent.queries.read_release import ReleaseContent, ReleaseQuery
 from roles.agent.slots.candidate import decoded_files
 from roles.agent.slots.facts import SlotFacts
 from roles.app.artifact import Artifact
@@ -19,9 +19,7 @@ from roles.app.configuration import Configuration
 from roles.app.documents import read_documents
 from roles.app.own_files import configuration_in
 from roles.app.revisions import has_same_jar, has_stored_revision
-from roles.app.schema_drops import ReadResource, resource_in
 from roles.engine.agent import call_of
-from roles.engine.errors import RefusedError
 from roles.engine.member import Member
 from roles.engine.replies import NoReply, reply_in
 from session_cluster.shared.run.revision_files import READING_TIMEOUT, RevisionFiles, slot_files
@@ -32,11 +30,10 @@ from session_cluster.shared.run.run import Run
 class InstalledJar:
     """A release on a server. Of `artifact`, only `documents` and `libraries` describe it.
 
-    `read` finds its properties files and SQL scripts. If the JAR can't be read, `unread` says why.
+    If the JAR can't be read, `unread` says why.
     """
 
     artifact: Artifact
-    read: ReadResource
     unread: str = ""
 
 
@@ -92,41 +89,19 @@ def _configuration_of(jar: InstalledJar, settings: RevisionFiles) -> Configurati
 def _installed_jar(run: Run, server: Member, release: str) -> InstalledJar:
     new = run.decision.artifact
     if new and has_same_jar(release, run.decision.release):
-        return InstalledJar(new, partial(resource_in, new))
-    reply = _read_release(run, server, ReleaseQuery(release))
+        return InstalledJar(new)
+    call = call_of(read_release.main, run.paths.layout, ReleaseQuery(release))
+    reply = reply_in(ReleaseContent, run.ask(server, *call, READING_TIMEOUT))
     content = ReleaseContent("", ()) if isinstance(reply, NoReply) else reply
-    files = decoded_files(content.lines)
     with ZipFile(BytesIO(), "w") as archive:
-        for name, text in files.items():
+        for name, text in decoded_files(content.lines).items():
             archive.writestr(CLASSES[0] + name, text)
         documents = read_documents(archive)
     libraries = frozenset(content.libraries)
-
-    def read(name: str) -> str:
-        is_configuration = name.endswith(".properties")
-        text = files.get(name, b"") if is_configuration else _script(run, server, release, name)
-        return text.decode(errors="replace")
-
     return InstalledJar(
         Artifact(Path(release), sha256="", size=0, documents=documents, libraries=libraries),
-        read,
         reply.reason if isinstance(reply, NoReply) else "",
     )
-
-
-def _script(run: Run, server: Member, release: str, name: str) -> bytes:
-    reply = _read_release(run, server, ReleaseQuery(release, script=name))
-    if isinstance(reply, NoReply):
-        raise RefusedError(
-            f"{server.name}: can't read {name} in the release {release} ({reply.reason}). "
-            "See `session-cluster status`, and run the command again."
-        )
-    return decoded_files(reply.lines).get(SCRIPT, b"")
-
-
-def _read_release(run: Run, server: Member, query: ReleaseQuery) -> ReleaseContent | NoReply:
-    call = call_of(read_release.main, run.paths.layout, query)
-    return reply_in(ReleaseContent, run.ask(server, *call, READING_TIMEOUT))
 
 
 def _properties_in(text: str) -> dict[str, object]:

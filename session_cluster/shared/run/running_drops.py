@@ -1,37 +1,64 @@
-"""Finds the running releases that would drop the new release's tables when they stop."""
+"""Finds the running releases' accepted drops of the schema, and the drops at their stop."""
 
 from typing import NamedTuple
 
+from roles.agent.slots.facts import SlotFacts
 from roles.app.configuration import Configuration
 from roles.app.dependencies import has_library
-from roles.app.schema_drops import HIBERNATE, SchemaDrop, database_url, drops_in
+from roles.app.schema_drops import HIBERNATE, database_url, schema_drop
+from session_cluster.shared.cluster.accepting import difference_id
 from session_cluster.shared.cluster.database_urls import database_name
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.run.running_apps import RunningApp, restored_app, running_apps
 
+# The library derives the same ID for a drop by Hibernate or EclipseLink.
+JPA_DROP = difference_id("schema")
+
 
 class DropAtStop(NamedTuple):
-    """A running app and its property. `drop` is None if the app's JAR can't be read."""
+    """A running app, and its property as NAME=VALUE. That is "" if the app's JAR can't be read."""
 
     app: RunningApp
-    drop: SchemaDrop | None
+    setting: str
+
+
+def allowed_ids(run: Run) -> list[str]:
+    """Return the IDs in `accept_differences`, and those of the drops that the site already has."""
+    active = (run.facts(server).slot("active") for server in run.cluster.app)
+    running = (drop.id for slot in active for drop in slot.drops)
+    return list(dict.fromkeys([*run.settings.accepted_differences, *running]))
 
 
 def drops_at_stop(run: Run, desired: Configuration) -> list[DropAtStop]:
-    """Only Hibernate drops at a stop, so any other app costs no round trip."""
+    """Return the running releases that would drop the desired release's tables when they stop."""
+    slots = (slot for server in run.cluster.app for slot in run.facts(server).slots)
+    if not any(map(_may_drop_at_stop, slots)):
+        return []
     artifact = run.decision.artifact or restored_app(run)[0].artifact
     if not has_library(artifact, HIBERNATE):
         return []
     found = []
-    for app in (each for each in running_apps(run) if each.slot.process):
-        if app.jar.unread:
-            found.append(DropAtStop(app, None))
-        elif _may_share_database(app.configuration, desired):
-            drops = drops_in(app.jar.artifact, app.configuration, app.jar.read)
-            found += [DropAtStop(app, each) for each in drops if each.at_stop]
+    for app in (each for each in running_apps(run) if _may_drop_at_stop(each.slot)):
+        if app.jar.unread and not app.slot.is_guarded:
+            found.append(DropAtStop(app, ""))
+        elif (setting := _setting_of(app)) and _may_share_database(app.configuration, desired):
+            found.append(DropAtStop(app, setting))
     return found
 
 
+def _may_drop_at_stop(slot: SlotFacts) -> bool:
+    return bool(slot.process) and (not slot.is_guarded or any(e.at_stop for e in slot.drops))
+
+
+def _setting_of(app: RunningApp) -> str:
+    """Ask the JAR only if the JVM has reported nothing, as one that an earlier kit has started."""
+    if app.slot.is_guarded:
+        return next(each.setting for each in app.slot.drops if each.at_stop)
+    drop = schema_drop(app.configuration)
+    return f"{drop.name}={drop.value}" if drop and drop.at_stop else ""
+
+
 def _may_share_database(running: Configuration, desired: Configuration) -> bool:
-    # Ignore the servers, because one server may have several names.
-    return database_name(database_url(running)) == database_name(database_url(desired))
+    # Ignore the servers, because one server may have several names. The kit may see no URL.
+    names = {database_name(database_url(each)) for each in (running, desired)}
+    return len(names) == 1 or "" in names

@@ -146,6 +146,7 @@ def _variables(root):
                     "prefixes",
                     "families",
                     "id_lines",
+                    "allowed_ids",
                 ),
                 "",
             ),

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 import pytest
 
 from roles.agent.queries.read_journey import StoredJourney
-from roles.agent.queries.read_release import SCRIPT, ReleaseContent
+from roles.agent.queries.read_release import ReleaseContent
 from roles.agent.queries.read_settings import SettingsFiles
 from roles.agent.slots.candidate import file_lines
 from roles.agent.slots.environment_file import PROFILE, SECRETS, Environment, environment_text
@@ -23,7 +23,7 @@ from tests.unit.doubles.role import FRESH_HOST
 
 @dataclass
 class Stored:
-    """A revision. Its `name` is JAR.SETTINGS, and `jar` has the files on its class path."""
+    """A revision. Its `name` is JAR.SETTINGS, and `jar` has its configuration files."""
 
     name: str
     secrets: dict[str, str] = field(default_factory=dict)
@@ -46,11 +46,8 @@ class Stored:
         files = {f"files/{name}": content for name, content in self.files.items()}
         return SettingsFiles(file_lines({n: text.encode() for n, text in texts.items()} | files))
 
-    def content(self, script: str) -> ReleaseContent:
-        found = {name: text for name, text in self.jar.items() if name.endswith(".properties")}
-        if script:
-            found = {SCRIPT: self.jar.get(script, "")}
-        lines = file_lines({name: text.encode() for name, text in found.items()})
+    def content(self) -> ReleaseContent:
+        lines = file_lines({name: text.encode() for name, text in self.jar.items()})
         return ReleaseContent(lines, ("hibernate-core-7.jar",))
 
     def listing(self) -> list[str]:
@@ -103,7 +100,7 @@ class SiteWithHistory(AnsweringHosts):
             self.answers[script.name] = printed(found.settings())
         elif script.name == "read_release":
             found = next(e for e in self.stored.values() if e.release == variables["release"])
-            self.answers[script.name] = printed(found.content(variables["script"]))
+            self.answers[script.name] = printed(found.content())
         elif script.name == "read_journey":
             journey = self.stored[variables["revision"]].journey
             self.answers[script.name] = printed(StoredJourney(journey))

@@ -64,6 +64,8 @@ class App(NamedTuple):
     shares_an_object: bool = False
     cookie: str = "JSESSIONID"
     broken_hook: str = ""
+    # Its line in the report of the drops of the schema.
+    drop: str = ""
 
 
 class Redis:
@@ -119,6 +121,11 @@ class Jvm:
 
     def finish_start(self, is_port_free):
         """Return whether it goes on running."""
+        if drop := self.app.drop:
+            if {"*", drop.split()[0]}.isdisjoint(self._variables["SLOT_ACCEPTED"].split(",")):
+                self._log(f"session-cluster: refuses to start: {drop}")
+                return False
+            self._files.write(f"{self._variables['SLOT_RUNTIME']}/drops", f"{drop}\n")
         if self._folder:
             if self.app.loads_sessions:
                 self.sessions = sessions_in(self._files, f"{self._folder}/SESSIONS.ser")

@@ -7,7 +7,7 @@ import pytest
 
 from roles.agent.machine.errors import FailedError
 from roles.agent.machine.files import Files
-from roles.agent.queries.read_release import SCRIPT, ReleaseQuery, main
+from roles.agent.queries.read_release import ReleaseQuery, main
 from roles.agent.slots.candidate import decoded_files
 
 FILES = {
@@ -18,9 +18,9 @@ FILES = {
 }
 
 
-def read(releases, script=""):
+def read(releases):
     layout = SimpleNamespace(releases=str(releases.parent))
-    return main(SimpleNamespace(files=Files()), layout, ReleaseQuery(releases.name, script))
+    return main(SimpleNamespace(files=Files()), layout, ReleaseQuery(releases.name))
 
 
 @pytest.mark.parametrize(
@@ -41,8 +41,6 @@ def test_extracted_and_whole_releases(tmp_path, jar, root):
         "application.yml": b"a: b",
         "db.yml": b"spring:\n  a: b",
     }
-    assert decoded_files(read(tmp_path, "schema.sql").lines) == {SCRIPT: b"drop table a"}
-    assert read(tmp_path, "data.sql").lines == ""
 
 
 def test_damaged_release_is_an_error(tmp_path):

@@ -6,7 +6,14 @@ import subprocess
 from setup.library import COMMITTED
 
 # A package may use only the packages of later layers. "" is the top package, with the entry points.
-LAYERS = "", "hooks", "handover swap", "jobs memory redis", "copying requests slot", "support"
+LAYERS = (
+    "",
+    "hooks",
+    "handover swap",
+    "jobs memory redis",
+    "copying requests schema slot",
+    "support",
+)
 LEVELS = {name: level for level, layer in enumerate(LAYERS) for name in layer.split(" ")}
 CLASS = r"sessioncluster\.library\.(?:([a-z.]+)\.)?[A-Z]\S*"
 

@@ -24,6 +24,7 @@ from session_cluster.rollout.slots import SlotController
 from session_cluster.shared.cluster import redis_use
 from session_cluster.shared.run import accepted_before
 from session_cluster.shared.run.run import Run
+from session_cluster.shared.run.running_drops import JPA_DROP
 from tests.advice import settings_in
 from tests.unit.doubles.examples import RUNNING
 from tests.unit.doubles.jars import write_app
@@ -87,6 +88,27 @@ def test_dropped_schema_is_refused_until_it_is_turned_off_or_accepted_for_good(s
 
     site.runs("sticky", jar=f"{SHOP}{AUTO}=create-drop")
     assert not site.refusal(f"{SHOP}{AUTO}=create-drop\nnext=release", **accepted(refusal))
+
+
+def test_drop_that_the_site_already_has_is_not_asked_for_again(site):
+    jar = f"{SHOP}{AUTO}=create"
+    site.runs("sticky", "blue_is_guarded yes", "blue_drops a00000 no spring.sql.init.mode=always")
+    assert site.refusal(jar)
+    site.runs("sticky", "blue_is_guarded yes", f"blue_drops {JPA_DROP} no {AUTO}=create")
+    assert not site.refusal(jar) and goal_of(site.run(jar)).migrates == "breaking"
+
+
+def test_old_release_keeps_serving_if_the_new_jvm_may_refuse_to_start(site):
+    site.runs("sticky", "blue_is_guarded yes")
+    jar = f"{SHOP}{AUTO}=${{MODE:create}}"
+    assert not site.refusal(jar) and not goal_of(site.run(jar)).migrates
+
+
+def test_report_of_the_running_jvm_outranks_its_jar(site):
+    site.runs("sticky", "blue_is_guarded yes", jar=f"{SHOP}{AUTO}=create-drop")
+    assert not site.refusal(SHOP)
+    site.runs("sticky", "blue_is_guarded yes", f"blue_drops {JPA_DROP} yes {AUTO}=create-drop")
+    assert "copy the database" in site.refusal(SHOP)
 
 
 def test_deploy_that_restarts_nothing_is_not_refused(site, monkeypatch):

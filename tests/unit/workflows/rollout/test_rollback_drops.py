@@ -2,6 +2,7 @@
 
 import pytest
 
+from session_cluster.shared.run.running_drops import JPA_DROP
 from tests.unit.doubles.stored_revisions import SiteWithHistory, Stored
 
 URL, AUTO = "spring.datasource.url", "spring.jpa.hibernate.ddl-auto"
@@ -13,9 +14,8 @@ def site(monkeypatch):
     return SiteWithHistory(monkeypatch)
 
 
-def jar(properties="", **scripts):
-    files = {f"{name}.sql": text for name, text in scripts.items()}
-    return {"application.properties": SHOP + properties, **files}
+def jar(properties=""):
+    return {"application.properties": SHOP + properties}
 
 
 @pytest.mark.parametrize(
@@ -23,10 +23,6 @@ def jar(properties="", **scripts):
     [
         (Stored("a.1", jar=jar(f"{AUTO}=create")), f"{AUTO}=create"),
         (Stored("a.1", jar=jar(), properties={AUTO: "create-drop"}), f"{AUTO}=create-drop"),
-        (
-            Stored("a.1", jar=jar("spring.sql.init.mode=always", schema="drop table a;")),
-            "schema.sql",
-        ),
     ],
 )
 def test_revision_that_drops_at_its_start_is_refused(site, old, cause):
@@ -34,6 +30,12 @@ def test_revision_that_drops_at_its_start_is_refused(site, old, cause):
     assert cause in (refusal := site.refusal()) and "--data release=NAME" in refusal
     assert not site.refusal(release="z.1")
     assert not site.refusal(**site.accepted(refusal))
+
+
+def test_drop_that_the_running_revision_has_is_not_asked_for_again(site):
+    site.has_deployed(*(Stored(name, jar=jar(f"{AUTO}=create")) for name in ("a.1", "b.1")))
+    site.all_facts["app1"] += ["blue_is_guarded yes", f"blue_drops {JPA_DROP} no {AUTO}=create"]
+    assert not site.refusal()
 
 
 def test_todays_secrets_count_for_the_restored_revision(site):

@@ -10,6 +10,7 @@ import sessioncluster.library.hooks.PropertyHooks;
 import sessioncluster.library.hooks.PropertyQuery;
 import sessioncluster.library.hooks.SpringHooks;
 import sessioncluster.library.hooks.UnusedRedisBeans;
+import sessioncluster.library.schema.SchemaGuard;
 import sessioncluster.library.slot.Hook;
 import sessioncluster.library.support.Tasks;
 
@@ -27,6 +28,8 @@ public final class Start implements ApplicationContextInitializer<ConfigurableAp
 
     @Override
     public void initialize(ConfigurableApplicationContext context) {
+        // Unlike the hooks below, the guard is not optional: without it, the app could lose its data.
+        context.getBeanFactory().addBeanPostProcessor(new SchemaGuard(context, System.getenv()));
         if (PropertyQuery.isAsked()) {
             PropertyQuery.answerIn(context);
             return;

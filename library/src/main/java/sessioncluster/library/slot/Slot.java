@@ -84,7 +84,7 @@ public final class Slot {
 
     /**
      * Aborts the app's startup if the app has loaded fewer saved sessions from disk than the kit requires. The kit then
-     * rolls back to the release that saved the sessions. This is the only case in which the library aborts a startup.
+     * rolls back to the release that saved the sessions.
      */
     public void requireLoaded(long sessions) {
         long required = variable("SLOT_MUST_LOAD").filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf).orElse(0L);
