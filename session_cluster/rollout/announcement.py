@@ -59,6 +59,7 @@ class Announcer:
             (Topic.SESSIONS, self._sessions(site, plan, other_losses)),
             (Topic.SESSIONS, redis_test(plan)),
             (Topic.WATCH, _watch(settings, goal, plan)),
+            (Topic.JOBS, self._overlapping_jobs(plan)),
             (Topic.JOBS, self._jobs(site, plan)),
             (Topic.HOSTS, announced_departures(self.cluster, self.facts)),
             (Topic.HOSTS, announced_skipped_hosts(self.cluster)),
@@ -154,6 +155,16 @@ class Announcer:
             yield (
                 f"Sessions like those on {listed(group)} fail in Redis: {reason}. "
                 f"{Limit.DRAIN_AFTER_SWAP}"
+            )
+
+    def _overlapping_jobs(self, plan: Plan) -> Iterator[str]:
+        """Name the jobs that the running JVMs can't lock against a second JVM on their server."""
+        servers = (slot.server for slot in plan.methods.get(Method.BLUE_GREEN, []))
+        running = (self.facts(self.cluster.member(each)).slot("active") for each in servers)
+        if jobs := sorted({job for slot in running for job in slot.unlocked_jobs}):
+            yield (
+                f"The kit can't lock {', '.join(jobs)}, which both releases run while they "
+                "overlap. To avoid that, add `--data restarts=in_place`."
             )
 
     def _jobs(self, site: Site, plan: Plan) -> Iterator[str]:

@@ -29,6 +29,7 @@ from roles.agent.slots.description import (
     follows_orders,
     has_library,
     reported_cookie_scope,
+    unlocked_jobs,
 )
 from roles.agent.slots.environment import (
     CONFIGURE_ACTIONS,
@@ -247,6 +248,7 @@ def _running(
         can_take=can_take(files, slot),
         can_import=can_import(files, slot),
         is_outdated=listens and has_library(files, slot) and not follows_orders(files, slot),
+        unlocked_jobs=unlocked_jobs(files, slot),
         unchecked=counts.unchecked,
         reason_to_stay=remaining.reason or counts.reason_to_stay,
         staying=remaining.sessions,

@@ -62,6 +62,12 @@ def broken_hooks(files: Files, slot: HostSlot) -> list[str]:
     return broken_hooks_in(description_text(files, slot))
 
 
+def unlocked_jobs(files: Files, slot: HostSlot) -> tuple[str, ...]:
+    """Return the scheduled jobs that the library can't keep from running in both JVMs at once."""
+    names = tuple(value for key, value in _lines(files, slot) if key == "unlocked")
+    return names or (("all jobs",) if "jobs" in broken_hooks(files, slot) else ())
+
+
 def read_faults(files: Files, slot: HostSlot) -> list[str]:
     """Return why the JVM has failed to read sessions in Redis, such as "shop.Cart:-42"."""
     return re.findall(

@@ -115,6 +115,8 @@ class SlotFacts:
     can_import: bool = False
     # Whether the JVM's library is too old to get orders.
     is_outdated: bool = False
+    # The scheduled jobs that the JVM's library can't lock against the server's other JVM.
+    unlocked_jobs: tuple[str, ...] = ()
     # The path and domain of Spring Session's cookie, as in Set-Cookie; "" if the JVM reports none.
     cookie_scope: str = ""
     # Whether the library has looked for drops of the schema, and the accepted ones that it found.

@@ -76,6 +76,12 @@ def test_watched_release_in_clustered_moves_everybody_at_the_cutover(plan):
     assert MOVE in said and f"{WATCH}, {STANDBY}." in said and "rolls it back" in said
 
 
+def test_job_that_cannot_be_locked_is_named_if_two_releases_overlap(plan):
+    facts = ["blue_unlocked_jobs shop.Export"]
+    assert "shop.Export" in plan("clustered", "clustered", facts)
+    assert "shop.Export" not in plan("clustered", "clustered", facts, restarts="in_place")
+
+
 def test_jobs_are_named_only_if_a_further_server_will_run_them(plan):
     said = plan("clustered", "clustered", running_on=["app1"])
     assert "(Loans.remind) run on each of the 2 servers." in said
