@@ -23,8 +23,8 @@ app_heap_percent = 50
 app_java_opts = ""
 
 # The value of SPRING_PROFILES_ACTIVE, as "prod,eu" or a list. "" sets no profile, and None means
-# "prod". If the JAR activates other profiles itself (spring.profiles.active), the first deploy is
-# refused until you set spring_profiles explicitly.
+# "prod". If that would turn off the app's own profile or its configuration for the profile
+# "default", the deploy is refused until you set spring_profiles.
 spring_profiles: str | list[str] | None = None
 
 # Further Spring properties, nested or dotted: {"logging.level.root": "WARN"}.
@@ -147,7 +147,8 @@ readiness_path = ""
 # app_port.
 readiness_port: int | None = None
 
-# The app's Redis timeouts, in milliseconds. None selects a default that suits the setup.
+# The app's Redis timeouts, in milliseconds. With None, the app's own values apply, unless there
+# are several Redis hosts. Otherwise the kit chooses a default that suits the setup.
 # redis_timeout_ms limits the wait for a response. Its default is 2500, which tolerates a two-second
 # stall. An HTTP request needs two Redis responses, so the request waits five seconds at most. With
 # several Redis hosts, the default is twice redis_down_after_ms, to cover a failover.

@@ -3,7 +3,7 @@
 This allows an early refusal. The library asks Spring, and also sees modules, imports and beans.
 """
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from roles.app.artifact import Artifact
@@ -51,7 +51,7 @@ def _own_profiles(app: Configuration) -> list[str]:
     return app.values(ACTIVE) or sorted(app.active_profiles)
 
 
-def displaced_problem(profiles: list[str]) -> str:
+def displaced_problem(profiles: Sequence[str]) -> str:
     """Return the end of a sentence about the app, and the remedy."""
     names = ",".join(profiles)
     return (

@@ -28,8 +28,6 @@ NAMESPACES = ("spring.session.data.redis.namespace", "spring.session.redis.names
 OPTIONAL_SETTINGS = {
     **dict.fromkeys(map(canonical, TIMEOUTS), "session_timeout"),
     **dict.fromkeys(map(canonical, upload_limits(UPLOAD_MB)), "upload_limit_mb"),
-    canonical("spring.data.redis.timeout"): "redis_timeout_ms",
-    canonical("spring.data.redis.connect-timeout"): "redis_connect_timeout_ms",
 }
 SIZE = re.compile(r"(-?\d{1,18}) *([KMGT]?B)?")
 BYTES = {None: 1, "B": 1, "KB": 2**10, "MB": 2**20, "GB": 2**30, "TB": 2**40}

@@ -37,26 +37,31 @@ def redis_connection(group: RedisGroup, password: str, ca: str = "") -> RedisCon
 def redis_defaults(group: RedisGroup) -> dict[str, str]:
     """Return the defaults of the app's environment variables for Redis, such as the timeouts."""
     settings = group.settings
-    response, connection = TIMEOUT, CONNECT_TIMEOUT
-    if group.replicates:
-        response, connection = failover_timeout_ms(group), CONNECT_TIMEOUT_OF_SEVERAL
-    if settings.redis_tls:
-        connection = CONNECT_TIMEOUT_OF_TLS
     return {
         # At startup, Spring Session sends CONFIG SET to enable keyspace notifications. Turn that
         # off (configure-action=none) if the kit manages Redis, because the kit has already enabled
         # the notifications. An external Redis may still need the CONFIG SET.
         **({} if settings.redis_address else dict.fromkeys(CONFIGURE_ACTIONS, "none")),
-        # With Lettuce's default timeout, a request would wait a minute for an unresponsive Redis.
-        **_timeout("SPRING_DATA_REDIS_TIMEOUT", settings.redis_timeout_ms, response),
-        **_timeout(
-            "SPRING_DATA_REDIS_CONNECTTIMEOUT", settings.redis_connect_timeout_ms, connection
-        ),
+        **_timeouts(group),
         # Later runs read this from the stored revision, because they no longer have its JAR.
         **({REDIS_DATA: settings.own_data.text()} if settings.own_data else {}),
     }
 
 
-def _timeout(variable: str, setting: int | None, default: int) -> dict[str, str]:
-    """A setting overrides the app's own timeout, whereas the default gives way to it."""
-    return {variable: f"{setting}ms"} if setting else {FALLBACK + variable: f"{default}ms"}
+def _timeouts(group: RedisGroup) -> dict[str, str]:
+    """With Lettuce's default timeout, a request would wait a minute for an unresponsive Redis."""
+    settings = group.settings
+    response, connection = TIMEOUT, CONNECT_TIMEOUT
+    if group.replicates:
+        response, connection = failover_timeout_ms(group), CONNECT_TIMEOUT_OF_SEVERAL
+    if settings.redis_tls:
+        connection = CONNECT_TIMEOUT_OF_TLS
+    variables = {}
+    for name, setting, default in (
+        ("SPRING_DATA_REDIS_TIMEOUT", settings.redis_timeout_ms, response),
+        ("SPRING_DATA_REDIS_CONNECTTIMEOUT", settings.redis_connect_timeout_ms, connection),
+    ):
+        # With several Redis hosts, the timeouts must cover Sentinel's failover.
+        overrides_app = setting or group.replicates
+        variables[name if overrides_app else FALLBACK + name] = f"{setting or default}ms"
+    return variables

@@ -36,6 +36,7 @@ from roles.redis.app_environment import redis_connection
 from roles.system.steps import mark_format
 from session_cluster.features.migrations.wording import unplanned_warnings
 from session_cluster.rollout.migration_log import LINES
+from session_cluster.rollout.displaced_profiles import displaced_profiles_error
 from session_cluster.rollout.missing_library import NOT_LOADED, missing_library_error
 from session_cluster.rollout.plan.model import Method, Problem, Slot
 from session_cluster.rollout.progress import Progress, SlotAction
@@ -111,6 +112,8 @@ class SlotController:
                 if is_new and (error := missing_library_error(self.run)):
                     return Problem(slot.server, error)
                 self.progress.warn(slot.server, [NOT_LOADED])
+            if is_new and (error := displaced_profiles_error(self.run, reply.reported)):
+                return Problem(slot.server, error)
             if started.description and is_new:
                 self._record_app_report(slot, started.description)
                 if self._loses_session_store(slot, started.description):

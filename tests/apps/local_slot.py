@@ -20,7 +20,15 @@ from tests.apps.local_app import local_app
 from tests.unit.doubles.environments import PEERS, app_settings, variables_in
 
 SLOT_ID = "0123456789"
-PROPERTIES = ("contextpath", "startpage", "timeout", "upload", "shutdown", "cookieattribute")
+PROPERTIES = (
+    "contextpath",
+    "startpage",
+    "timeout",
+    "upload",
+    "shutdown",
+    "cookieattribute",
+    "displaced",
+)
 HERE = Member("app1", "127.0.0.1")
 
 

@@ -69,6 +69,7 @@ def test_properties_that_the_app_imports_from_a_module(tmp_path, boot):
             start_page="/shop/web/",
             actuator="/shop/web/m",
             cookie={"max-age": "7d", "http-only": "true"},
+            displaced_profiles=(),
         )
     assert "session-cluster: cannot" not in slot.log
 

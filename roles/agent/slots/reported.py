@@ -17,7 +17,8 @@ from roles.agent.slots.slot import HostSlot
 
 STORED_FILE = "reported"
 LINE = re.compile(
-    r"^(timeout|upload|shutdown|contextpath|startpage|actuator|cookieattribute [a-z-]+) ([ -~]+)\n",
+    r"^(timeout|upload|shutdown|contextpath|startpage|actuator|displaced|cookieattribute [a-z-]+)"
+    r" ([ -~]+)\n",
     re.MULTILINE,
 )
 # The accepted paths. They are inserted into nginx's configuration and passed to curl.
@@ -45,6 +46,9 @@ class ReportedProperties:
     actuator: str | None = None
     # The properties of the session cookie, such as "max-age".
     cookie: dict[str, str] = field(default_factory=dict)
+    # The Spring profiles that the kit has set, and the app's own if the default turns one off.
+    active_profiles: str = ""
+    displaced_profiles: tuple[str, ...] | None = None
 
 
 def store_reported(files: Files, slot: HostSlot) -> None:
@@ -70,6 +74,8 @@ def parse_reported(text: str, environment: Environment) -> ReportedProperties:
         start_page=None if start_page is None else f"{start_page}/",
         actuator=_actuator(found.get("actuator", ""), environment.note(ACTUATOR)),
         cookie={key.split()[1]: value for key, value in found.items() if " " in key},
+        active_profiles=environment.value("SPRING_PROFILES_ACTIVE"),
+        displaced_profiles=_profiles(found.get("displaced")),
     )
 
 
@@ -98,6 +104,10 @@ def _actuator(reported: str, configured: str) -> str | None:
 def _path(text: str | None) -> str | None:
     path = text and text.removesuffix("/")
     return path if path is not None and PATH.fullmatch(path) else None
+
+
+def _profiles(text: str | None) -> tuple[str, ...] | None:
+    return None if text is None else tuple(name for name in text.split(",") if name != "-")
 
 
 def _number(text: str | None) -> int | None:

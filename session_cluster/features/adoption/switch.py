@@ -86,7 +86,10 @@ def announced_files(cluster: Cluster, facts: FactsOf) -> Iterator[str]:
 def announced_adoption(settings: Settings, old: OldApps) -> Iterator[str]:
     cookie = cookie_attributes(settings, settings.uses_tls)
     attributes = ", ".join(f"{name} {value}" for name, value in cookie.items())
-    yield f"The new app has port {settings.app_port}, and its session cookie has {attributes}."
+    yield (
+        f"The new app has port {settings.app_port}, and its session cookie has {attributes}, "
+        "unless the app sets other values."
+    )
     for member, count in Counter(each.member for each in old.apps).items():
         if count > 1:
             yield ToDo(

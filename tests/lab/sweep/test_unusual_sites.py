@@ -236,9 +236,8 @@ class TestAppWithItsOwnConfiguration:
                 assert any(fnmatch(name, each) for each in documented_differences()), name
             assert {name: deployed[canonical(name)][0] for name in OWN_PROPERTIES} == OWN_PROPERTIES
             overridden |= {n for n in differing & plain.keys() if "class path" in plain[n][1]}
-        # The JAR itself takes these from the kit's variables.
-        taken = [f"spring.data.redis.{name}" for name in ("host", "timeout", "connect-timeout")]
-        assert sorted(named) == sorted(overridden - set(map(canonical, taken)))
+        # The JAR itself takes the host from the kit's variable.
+        assert sorted(named) == sorted(overridden - {canonical("spring.data.redis.host")})
         assert canonical("server.shutdown") in named
 
     def test_sessions_in_a_database_stay_there(self, rig, kit, tmp_path):

@@ -1,12 +1,9 @@
 # Sessions in Redis. The user and password also come from the environment
-# (SPRING_DATA_REDIS_USERNAME, SPRING_DATA_REDIS_PASSWORD).
+# (SPRING_DATA_REDIS_USERNAME, SPRING_DATA_REDIS_PASSWORD). The kit supplies Redis's timeouts.
 spring:
   data.redis:
     host: ${SPRING_DATA_REDIS_HOST:localhost}
     port: ${SPRING_DATA_REDIS_PORT:6379}
-    # Lettuce's default is one minute.
-    timeout: ${SPRING_DATA_REDIS_TIMEOUT:2s}
-    connect-timeout: ${SPRING_DATA_REDIS_CONNECTTIMEOUT:2s}
   session:
     timeout: 30m
     # Spring Boot 3.x uses the first name, 4.x the second.

@@ -3,7 +3,7 @@ spring:
   messages.fallback-to-system-locale: false
   # These events would load the session with its pictures, even for a style sheet.
   mvc.publish-request-handled-events: false
-  # The maximum sizes of a file and of a request. The deploy sets both.
+  # The maximum sizes of a file and of a request. upload_limit_mb overrides both.
   servlet.multipart:
     max-file-size: 10MB
     max-request-size: 11MB

@@ -53,7 +53,7 @@ def test_app_uses_sentinels_only_with_several_redis_hosts() -> None:
 def test_redis_timeout_of_app_covers_failover_unless_configured() -> None:
     several = redis_group(3)
     environment = app_environment(*app_of(several, "5e55ion"))
-    assert environment["SESSION_CLUSTER_FALLBACK_SPRING_DATA_REDIS_TIMEOUT"] == "6000ms"
+    assert environment["SPRING_DATA_REDIS_TIMEOUT"] == "6000ms"
     group = redis_group(3, redis_timeout_ms=4000)
     environment = app_environment(*app_of(group, "5e55ion"))
     assert environment["SPRING_DATA_REDIS_TIMEOUT"] == "4000ms"

@@ -50,7 +50,6 @@ class ProdProfileTest {
     void redisIsWhereTheEnvironmentSays(@Autowired LettuceConnectionFactory redis) {
         assertThat(redis.getHostName()).isEqualTo("127.0.0.1");
         assertThat(redis.getPort()).isEqualTo(CLOSED_PORT);
-        assertThat(redis.getTimeout()).isEqualTo(Duration.ofSeconds(2).toMillis());
     }
 
     @Test
