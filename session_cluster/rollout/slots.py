@@ -35,8 +35,8 @@ from roles.profile import Profile
 from roles.redis.app_environment import redis_connection
 from roles.system.steps import mark_format
 from session_cluster.features.migrations.wording import unplanned_warnings
-from session_cluster.rollout.migration_log import LINES
 from session_cluster.rollout.displaced_profiles import displaced_profiles_error
+from session_cluster.rollout.migration_log import LINES
 from session_cluster.rollout.missing_library import NOT_LOADED, missing_library_error
 from session_cluster.rollout.plan.model import Method, Problem, Slot
 from session_cluster.rollout.progress import Progress, SlotAction
