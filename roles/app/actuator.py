@@ -122,7 +122,8 @@ def _port(readiness_port: int | None, configured: object) -> int | None:
 
 def _path(properties: Properties, name: str, default: str = "") -> str:
     configured = _configured(properties, name)
-    if configured is None:
+    # The JVM resolves a placeholder, and reports the path.
+    if configured is None or "${" in str(configured):
         return default
     path = str(configured).removesuffix("/")
     if not PATH.fullmatch(path):

@@ -8,6 +8,7 @@ import pytest
 import yaml
 
 from roles.agent.slots.environment import EXCLUDE, FALLBACK, KIT_EXCLUSIONS
+from roles.app.actuator import CONTEXT_PATH
 from roles.app.environment import (
     COOKIE,
     TIMEOUTS,
@@ -142,6 +143,7 @@ def test_placeholders_in_the_settings_are_left_to_spring() -> None:
     own = {f"{COOKIE}.name": "${NAME:SID}", SHUTDOWN_PHASE: "${PHASE:45s}"}
     assert configured_cookie_value(app_settings(spring_properties=own), "name") is None
     assert shutdown_error(own) is None
+    assert app_settings(spring_properties={CONTEXT_PATH: "${PREFIX:/shop}"}).actuator.site == ""
 
 
 def test_whole_numbers_and_booleans_need_no_quotes() -> None:
