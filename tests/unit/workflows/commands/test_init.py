@@ -176,7 +176,7 @@ def test_open_questions_about_the_jar_are_left_to_the_user(folder: Path) -> None
     text = "management.server.port=${PORT:9090}\n{COOKIE}.http-only=false\n"
     build(folder, *LIBRARIES, application=text.replace("{COOKIE}", COOKIE))
     result = init({**APP, **HOSTS})
-    assert "set management.server.port in spring_properties in group_data/." in result.output
+    assert "set readiness_port" in result.output
     assert "cookie.http-only=false in BOOT-INF/classes/application.properties" in result.output
     assert (folder / "production.py").exists()
 
