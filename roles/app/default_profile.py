@@ -25,7 +25,7 @@ def displaced_profiles(artifact: Artifact, settings: AppSettings) -> list[str]:
         return []
     secrets = dict.fromkeys(settings.app_secrets, "")
     variables = settings.app_environment | settings.env_file_variables | secrets
-    documents = artifact.documents + settings.file_documents
+    documents = Configuration(artifact, settings, {}).documents
     return displaced_in(documents, settings.spring_properties, variables)
 
 

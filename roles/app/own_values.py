@@ -105,7 +105,7 @@ def overrides(
         # from the running app. For example, the JAR sets a session timeout of 30m, but the old app
         # ran with 2h. The kit's 2h then changes nothing, so a warning would be wrong.
         names -= set(map(canonical, ADOPTED))
-    documents = artifact.documents + settings.file_documents
+    documents = Configuration(artifact, settings, {}).documents
     packaged = active_properties(documents, settings.active_profiles, *settings.given_properties)
     packaged = [each for each in packaged if canonical(INDEX.sub("", each.name)) in names]
     if not packaged:

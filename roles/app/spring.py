@@ -24,7 +24,7 @@ REDIS_AUTO_CONFIGURATIONS = (
     "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration",
 )
 _REDIS = "for an external Redis, use redis_address, redis_user and redis_password_from"
-_LOCATION = "the app reads spring_properties from a file that the kit creates"
+_LOCATION = "pass your locations as a -D option in app_java_opts, which keeps the kit's file"
 # The properties that only the kit may set. Each value is a hint for the error message. The hint
 # either names the kit's setting to use instead, or explains why the property is reserved.
 OWNED = {

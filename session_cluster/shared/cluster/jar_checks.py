@@ -2,6 +2,7 @@
 
 from roles.app.artifact import Artifact
 from roles.app.classes import CLASSES
+from roles.app.configuration import Configuration
 from roles.app.dependencies import boot_is_before, boot_version
 from roles.app.documents import Document
 from roles.app.jar_properties import (
@@ -27,7 +28,7 @@ def refuse_packaged_contradictions(artifact: Artifact, settings: Settings) -> No
     would still take effect. For example, Spring Boot prefers a packaged Redis URL to the host and
     port that the kit sets.
     """
-    documents, given = artifact.documents + settings.file_documents, settings.given_properties
+    documents, given = Configuration(artifact, settings, {}).documents, settings.given_properties
     _refuse_malformed_file(documents, active_profiles(documents, settings.active_profiles, *given))
     properties = active_properties(documents, settings.active_profiles, *given)
     if settings.uses_redis:

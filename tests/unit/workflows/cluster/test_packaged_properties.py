@@ -113,6 +113,11 @@ def test_other_redis_is_noticed_in_a_profile_that_another_activates(
     assert f"spring.data.redis.url in {FOLDER}application-db.yml" in (refusal(jar, **data) or "")
 
 
+def test_file_that_a_launch_option_turns_off_is_ignored(tmp_path: Path) -> None:
+    jar = artifact(tmp_path, {"application.yml": URL})
+    assert refusal(jar, app_java_opts="-Dspring.config.location=classpath:/live.yml") is None
+
+
 def test_group_of_an_inactive_profile_is_ignored(tmp_path: Path) -> None:
     files = {"application.yml": "spring.profiles.group.dev: db", "application-db.yml": URL}
     assert refusal(artifact(tmp_path, files)) is None
