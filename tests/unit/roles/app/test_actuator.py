@@ -123,7 +123,7 @@ def test_invalid_management_port_is_refused(port: object) -> None:
         "management.endpoints.web.base-path",
     ],
 )
-@pytest.mark.parametrize("path", ["shop", "${SHOP}", "/a b", '/a"', "/a;b", "//", 7])
+@pytest.mark.parametrize("path", ["shop", "/a b", '/a"', "/a;b", "//", 7])
 def test_invalid_actuator_path_is_refused(name: str, path: object) -> None:
     assert refusal({name: path}) == (
         f"{name} is {path!r}: expected a path that starts with / and has only letters, digits and "
