@@ -145,6 +145,8 @@ class SlotController:
         id_lines: str = "",
     ) -> SlotReply | NoReply:
         settings, member = self.cluster.settings, self.cluster.member(slot.server)
+        # A recovery uses the revision's own allowance, and must not need every server's facts.
+        needs_allowance = action is Actions.start and self.how != "restore"
         order = SlotOrder(
             action=action.__name__,
             how=self.how,
@@ -165,7 +167,7 @@ class SlotController:
             redis_fault=slot.redis_fitness.fault,
             prefixes=slot.prefixes,
             id_lines=id_lines,
-            allowed_ids=" ".join(allowed_ids(self.run)),
+            allowed_ids=" ".join(allowed_ids(self.run)) if needs_allowance else "",
             keep_releases=settings.keep_releases,
             seconds=seconds,
             migration_lines=LINES,
