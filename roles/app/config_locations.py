@@ -1,6 +1,6 @@
-"""Leaves out the configuration files that Spring ignores because of the JVM's launch options.
+"""Tells how the JVM's launch options change which configuration files Spring reads.
 
-The kit doesn't read the files that Spring uses instead. The running app reports what they say.
+The kit doesn't read the files that these options name. The running app reports what they say.
 """
 
 import re
@@ -13,6 +13,12 @@ from roles.app.spring import configured_values
 
 # Finds the JAR's usual files in a list of locations.
 USUAL_FILES = re.compile(r"classpath:/?(application\.\w+)?([,;]|$)")
+
+
+def names_other_files(*launch: Mapping[str, Any]) -> bool:
+    """Return whether Spring may read files that override the JAR's usual ones."""
+    options = ("name", "location", "additional-location", "import")
+    return any(configured_values(f"spring.config.{each}", *launch) for each in options)
 
 
 def read_by_spring(

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Any, Self
 
 from roles.app.artifact import Artifact
-from roles.app.config_locations import read_by_spring
+from roles.app.config_locations import names_other_files, read_by_spring
 from roles.app.documents import Document
 from roles.app.jar_properties import active_profiles, active_properties
 from roles.app.limits import MAX_PLACEHOLDER_CHARACTERS
@@ -69,8 +69,9 @@ class Configuration:
         return configuration
 
     def _apply(self, documents: tuple[Document, ...], profiles: str, sources: Sources) -> None:
-        launch = (each for source, each in sources.items() if source != "spring_properties")
+        launch = [each for source, each in sources.items() if source != "spring_properties"]
         self.documents = read_by_spring(documents, *launch)
+        self.has_unread_files = names_other_files(*launch)
         packaged = active_properties(self.documents, profiles, *sources.values())
         self.active_profiles = active_profiles(self.documents, profiles, *sources.values())
         entries = [

@@ -7,6 +7,7 @@ the JAR lets a run refuse before it stops a JVM, and plan for a drop that the op
 import re
 from dataclasses import dataclass
 
+from roles.app.classes import CLASSES
 from roles.app.configuration import Configuration, PropertyEntry
 from roles.app.hibernate import mode_entry
 from roles.app.spring import canonical
@@ -21,7 +22,7 @@ class SchemaDrop:
     """A property that drops the tables at each start. `source` is the file or setting that has it.
 
     `is_certain` is false if it depends on a placeholder, which may have a value that the kit can't
-    see.
+    see, or if a launch option names files that may override it.
     """
 
     name: str
@@ -44,6 +45,7 @@ def schema_drop(configuration: Configuration) -> SchemaDrop | None:
         return None
     # After "//" comes a server's address, where no placeholder can mean a database in memory.
     is_certain = "${" not in mode.text + database.text.partition("//")[0]
+    is_certain &= not (configuration.has_unread_files and mode.source.startswith(CLASSES))
     return SchemaDrop(mode.name, value, mode.source, is_certain and url.startswith("jdbc:"))
 
 

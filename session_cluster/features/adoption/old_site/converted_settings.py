@@ -16,6 +16,7 @@ from roles.app.dependencies import boot_version
 from roles.app.files import USUAL_UMASK
 from roles.app.folders import checked_working_directory
 from roles.app.passwords import SECRET_NAME
+from roles.app.schema_drops import certain_drop
 from roles.app.settings import WORKING_DIRECTORY, AppSettings
 from roles.app.spring import (
     REDIS_AUTO_CONFIGURATIONS,
@@ -266,17 +267,12 @@ def _carry_config_locations(started: LaunchConfiguration) -> None:
 def _carry_schema_handling(
     carried: Carried, answer: SpringAnswer, artifact: Artifact, defaults: AppSettings
 ) -> None:
-    """Copy ddl-auto if a deploy, which reads only the JAR, would be wrong about a drop.
-
-    The deploy would refuse an app whose file on the host turns the JAR's `create` off. Or it would
-    stop an old app with `create-drop`.
-    """
+    """Keep a deploy from refusing the JAR's ddl-auto=create if the app overrides it elsewhere."""
     update = {**carried.settings, "spring_properties": carried.properties}
     settings = defaults.model_copy(update=update)
-    read = Configuration(artifact, settings, carried.variables).value(DDL_AUTO)
-    real = answer.value(DDL_AUTO)
-    if real and ("create" in real.lower()) != ("create" in read.lower()):
-        carried.properties[DDL_AUTO] = real
+    drop = certain_drop(Configuration(artifact, settings, carried.variables))
+    if drop and (real := answer.value(drop.name)) and "create" not in real.lower():
+        carried.properties[drop.name] = real
 
 
 def _carry_exclusions(started: LaunchConfiguration) -> None:

@@ -131,16 +131,19 @@ def test_arguments_still_override_an_import(carry):
 
 
 @pytest.mark.parametrize(
-    ("options", "packaged", "real", "copied"),
+    ("options", "real", "copied"),
     [
-        ("", "create", "validate", "validate"),
-        ("", "", "create-drop", "create-drop"),
-        ("--spring.config.name=live", "create", "validate", None),
+        ("", "validate", "validate"),
+        ("", "create-drop", None),
+        # A deploy leaves these to the guard in the JVM.
+        ("--spring.config.name=live", "validate", None),
+        ("--spring.config.additional-location=/etc/shop.yml", "validate", None),
     ],
 )
-def test_deploy_learns_whether_the_app_drops_its_schema(carry, options, packaged, real, copied):
+def test_deploy_refuses_no_drop_that_the_app_turns_off(carry, options, real, copied):
     name = "spring.jpa.hibernate.ddl-auto"
-    carried = carry(java(f"-jar shop.jar {options}"), {name: real}, packaged=f"{name}={packaged}")
+    packaged = f"{name}=create\nspring.datasource.url=jdbc:postgresql://localhost/shop"
+    carried = carry(java(f"-jar shop.jar {options}"), {name: real}, packaged=packaged)
     assert carried.properties.get(name) == copied
 
 
