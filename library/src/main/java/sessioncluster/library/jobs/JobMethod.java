@@ -66,15 +66,19 @@ final class JobMethod {
         return contents.stream().flatMap(each -> unwrap(each, depth - 1).stream()).findFirst();
     }
 
+    /** The app may schedule a task a second time. */
+    boolean isLockedAlready() {
+        return call instanceof StandIn;
+    }
+
     /**
-     * The app may schedule a task again. And in its mode PROXY_SCHEDULER, ShedLock locks outside the task, so that a JVM
-     * which skips a run would keep the active JVM from running it.
+     * A run with an interval that waits for the other JVM would get past ShedLock's lock. A cron run never waits, but in
+     * the mode PROXY_SCHEDULER, the JVM that skips it would hold that lock, and keep the active JVM from running it.
      */
-    boolean isLockedAlready(BeanFactory beans) {
-        return call instanceof StandIn
-                || MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).isPresent(SHEDLOCK)
-                        && beans.containsBean(SHEDLOCK_ADVISOR)
-                        && beans.getType(SHEDLOCK_ADVISOR).getSimpleName().startsWith("SchedulerProxy");
+    boolean isLeftToShedLock(BeanFactory beans, boolean isCron) {
+        return MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).isPresent(SHEDLOCK)
+                && beans.containsBean(SHEDLOCK_ADVISOR)
+                && (!isCron || beans.getType(SHEDLOCK_ADVISOR).getSimpleName().startsWith("SchedulerProxy"));
     }
 
     /** If the method's work continues after its call has returned, lets that work hold the job's turn. */

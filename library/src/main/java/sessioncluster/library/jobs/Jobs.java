@@ -50,7 +50,7 @@ public final class Jobs {
             return false;
         }
         JobMethod method = found.get();
-        if (method.isLockedAlready(beans)) {
+        if (method.isLockedAlready() || method.isLeftToShedLock(beans, trigger != null)) {
             return true;
         }
         openFiles();

@@ -14,10 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
@@ -53,6 +56,26 @@ class JobsTest {
             int before = ticks.get();
             await(() -> ticks.get() > before + 60);
         }
+    }
+
+    public static class WithShedLock extends Work {
+        @Override
+        @SchedulerLock
+        public void bill() {
+            super.bill();
+        }
+
+        @Override
+        @SchedulerLock
+        public void report() {
+            super.report();
+        }
+    }
+
+    static class MethodProxyAdvisor {
+    }
+
+    static class SchedulerProxyAdvisor {
     }
 
     /** Wraps each method twice, as monitoring agents do. */
@@ -127,6 +150,21 @@ class JobsTest {
         await(() -> work.reports.get() == 1);
         work.awaitDueTime();
         assertEquals(0, work.bills.get());
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {MethodProxyAdvisor.class, SchedulerProxyAdvisor.class})
+    void runWithShedLockNeverWaitsAndIsSkippedOnlyOutsideThatLock(Class<?> advisor) throws Exception {
+        Files.createFile(folder.resolve("blue.inactive"));
+        Turns other = turns();
+        assertTrue(other.tryToBegin(WithShedLock.class.getName() + ".report"));
+        app.registerBean("proxyScheduledLockAopBeanPostProcessor", advisor);
+        start(new ScheduledAnnotationBeanPostProcessor());
+        Work locked = app.getAutowireCapableBeanFactory().createBean(WithShedLock.class);
+        locked.awaitDueTime();
+        assertEquals(1, locked.reports.get());
+        assertEquals(advisor == SchedulerProxyAdvisor.class, locked.bills.get() > 0);
+        other.close();
     }
 
     @Test
