@@ -61,12 +61,14 @@ class JobsTest {
     public static class WithShedLock extends Work {
         @Override
         @SchedulerLock
+        @Scheduled(cron = "* * * * * *")
         public void bill() {
             super.bill();
         }
 
         @Override
         @SchedulerLock
+        @Scheduled(fixedDelay = 3_600_000)
         public void report() {
             super.report();
         }
