@@ -84,9 +84,10 @@ def install_variables(files: Files, slot: HostSlot, must_load: int = 0) -> None:
 def install_stop_timeout(files: Files, slot: HostSlot) -> None:
     """Let systemd wait longer for a stop than the unit says, if the JVM has reported the need."""
     needed = stop_seconds(read_reported(files, slot).shutdown_seconds)
-    is_longer = needed > stop_seconds_in(files.text(f"{slot.files}/unit")) > 0
-    options = [f"TimeoutStopSec={needed}"] if is_longer else []
-    _write_drop_in(files, stop_drop_in(slot), options)
+    if needed > stop_seconds_in(files.text(f"{slot.files}/unit")) > 0:
+        _write_drop_in(files, stop_drop_in(slot), [f"TimeoutStopSec={needed}"])
+    else:
+        files.remove(stop_drop_in(slot))
 
 
 def installed_stop_seconds(files: Files, slot: HostSlot) -> int:
