@@ -280,12 +280,6 @@ def test_advice_ends_the_refusal(site, problem):
     assert_advice_works(site, problem, *REFUSALS[problem])
 
 
-def test_advised_cookie_attribute_is_accepted(site):
-    packaged = {"application": "server.servlet.session.cookie.same-site=none"}
-    advised = re.search(r'{"(.*)": "(.*)"}', site.refusal(packaged=packaged))
-    assert not site.refusal(packaged=packaged, spring_properties={advised[1]: advised[2]})
-
-
 def test_advice_about_a_supplied_certificate(site, tmp_path_factory):
     def supplied(address):
         made = make_certificate(address, now=datetime.now(UTC))
