@@ -138,12 +138,11 @@ class Runner:
 
         If the run were killed before the next reload, visitors would reach the accepted JVM.
         """
-        if not (loaded := self._loaded):
-            return []
-        is_holding = any(each.held_by for each in loaded.backends)
         reports = (self.router.reports.of_revision(slot.revision) for slot in accept.slots)
-        paths = {each.actuator for each in reports if each.actuator}
-        if not is_holding or paths <= set(loaded.app.actuators):
+        paths, loaded = {each.actuator for each in reports if each.actuator}, self._loaded
+        if not (paths and loaded and any(each.held_by for each in loaded.backends)):
+            return []
+        if paths <= set(loaded.app.actuators):
             return []
         app = replace(loaded.app, actuators={*loaded.app.actuators, *paths})
         self._loaded = replace(loaded, app=app, drains=False)
