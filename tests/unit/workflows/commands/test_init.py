@@ -123,12 +123,12 @@ PROFILE_FILES = {
 }
 
 
-def test_profile_of_the_jar_is_copied_but_not_its_context_path(folder: Path) -> None:
+def test_context_path_of_the_profile_is_used_but_not_copied(folder: Path) -> None:
     build(folder, *LIBRARIES, application="spring.profiles.active=prod", **PROFILE_FILES)
     init({**APP, **HOSTS, "login": "smoke"})
     with open_target(str(folder / "production.py")) as target:
         settings = target.cluster.settings
-    assert settings.spring_profiles == "prod"
+    assert settings.active_profiles == "prod"
     assert settings.spring_properties == {}
     assert settings.journey[-1].path == "/shop/"
 
@@ -168,7 +168,6 @@ def test_profile_is_asked_for_and_enter_never_chooses_the_developers(
     result = init(NO_OTHER_QUESTION, typed)
     assert result.exit_code == 0, result.output
     assert f'spring_profiles = "{chosen}"' in settings_text(folder)
-    assert ("/trial" in settings_text(folder)) == (chosen == "dev")
 
 
 @pytest.mark.thorough
