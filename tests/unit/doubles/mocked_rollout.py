@@ -37,7 +37,9 @@ def rollout_for(goal, read_site, checks=None, is_recovery=False, **parts):
             SlotController=lambda *_: slots,
             IntoRedis=into_redis,
             Progress=lambda *_: progress,
-            Router=lambda *_: Mock(timed=lambda slot: slot),
+            Router=lambda *_: Mock(
+                timed=lambda slot: slot, **{"reports.of_revision.return_value.actuator": None}
+            ),
             LoadBalancers=lambda *_: Mock(
                 **{"load.return_value": [], "unreached.return_value": []}
             ),
