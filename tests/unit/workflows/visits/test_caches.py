@@ -5,20 +5,21 @@ from contextlib import ExitStack
 import pytest
 
 from roles.agent.redis.targets import RedisTarget
+from roles.redis.own_data import OwnData
 from session_cluster.commands.check.redis import local_redis
+from session_cluster.shared.run.run import Run
 from session_cluster.shared.visits import in_redis
 from session_cluster.shared.visits.in_redis import clear_caches
 from tests.unit.doubles.rehearsing_site import RehearsingSite
-from tests.unit.doubles.role import FRESH_HOST
 
 PREFIXES = ["blocks::", "cache:", "cache:locks:", "locks:", "codes:"]
-STORED = "redis_data_of 0ld.1 blocks::*,cache:*,theirs::*,*"
+DECLARED = OwnData(frozenset(["blocks::", "cache:", "theirs::"]))
 KEPT = {"cache:locks:a", "locks:a", "codes::a", "theirs::a", "spring:session:sessions:expires:a"}
 
 
 @pytest.fixture
 def site(hosts, tmp_path, monkeypatch):
-    hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), STORED]
+    monkeypatch.setattr(Run, "_own_data", lambda run: DECLARED)
     run = hosts.run(redis_key_prefixes=PREFIXES)
     with local_redis(run.settings, tmp_path) as redis, ExitStack() as stack:
         target = RedisTarget(
