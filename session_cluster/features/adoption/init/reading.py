@@ -106,7 +106,7 @@ def read_site(answers: Answers, draft: NewSite, inventory: Path, adds_keys: bool
         domains=(),
         public_endpoints=PUBLIC_ENDPOINTS,
         spring_properties=carried.properties,
-        journey=ask_journey(answers, {CONTEXT_PATH: answer.value(CONTEXT_PATH)}),
+        journey=ask_journey(answers, answer.value(CONTEXT_PATH)),
         more={
             **carried.settings,
             **files.add_secrets(carried),
