@@ -85,7 +85,9 @@ def sessions(
         lines.append(f"To end them now, run {stop_draining_command(settings.session_profile)}.")
     if plan.losses:
         counts = (f"{count or 'an unknown number'} {where}" for where, count in plan.losses.items())
-        return [*lines, f"Sessions that end: {', '.join(counts)}. {Limit.END}"]
+        has_tokens = any(s.sessions.with_tokens and s.place in plan.losses for s in site.slots)
+        fate = "end or lose their OAuth2 tokens" if has_tokens else "end"
+        return [*lines, f"Sessions that {fate}: {', '.join(counts)}. {Limit.END}"]
     if any(slot.sessions.unchecked for slot in plan.held):
         return lines
     if risks:

@@ -156,12 +156,15 @@ class Model(RunningSite):
         is_swap = any(store == "clustered" for _, store in goal.revisions.values())
         is_stuck = (
             any("obstacle" in each for each in self.objections.values())
-            or any(unit.jvm and unit.jvm.app.keeps_tokens for _, unit in self.units())
             or any(unit.jvm and unit.jvm.silences for _, unit in self.units())
             or self.recovering
             or goal.staying
         )
-        return goal.draining == "stop" or (is_swap and is_stuck) or not is_saveable
+        is_intact = is_saveable and not self._has_tokens()
+        return goal.draining == "stop" or (is_swap and is_stuck) or not is_intact
+
+    def _has_tokens(self):
+        return any(unit.jvm and unit.jvm.app.keeps_tokens for _, unit in self.units())
 
     def _act(self, action, slot, must_keep_sessions=False, owners=()):
         """Return whether an action, or a check from the control machine, succeeds."""
@@ -323,7 +326,8 @@ class Model(RunningSite):
                 self._act("revert", slot)
             plan = plan_rollout(site := self.site(), goal)
         # After a refused move, the plan assumes the worst for those sessions.
-        is_exact = not (self._has_fault or goal.staying)
+        # It also counts the sessions that only lose their OAuth2 tokens.
+        is_exact = not (self._has_fault or goal.staying or self._has_tokens())
         failing = "watch" if goal.watches else "check"
         if "moved sessions" in fails_on:
             failing, fails_on = "watch_moved", self.inventory
