@@ -107,7 +107,8 @@ def test_init_adopt_changes_nothing_and_keeps_the_secrets_out_of_git(rig, shop, 
     assert "only-" not in output
     settings = run_path(str(folder / "group_data/production.py"))
     assert settings["session_namespace"] == "shop"
-    assert list(settings["spring_properties"]) == ["server.forward-headers-strategy"]
+    # The upload limit stays in the app's file.
+    assert "spring_properties" not in settings
     # The lab's settings replace the options.
     shop.add_settings(f'app_java_opts += " {settings["app_java_opts"]}"', *PATIENT)
 
