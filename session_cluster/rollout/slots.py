@@ -48,7 +48,6 @@ from session_cluster.shared.cluster.redis_sessions import is_configured_redis
 from session_cluster.shared.cluster.secrets import secrets_in_settings
 from session_cluster.shared.cluster.stored_journey import stored_text
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.run.running_drops import allowed_ids
 
 # The reason why a server's revision changed, as recorded in the server's history.
 # "restore" means that a failed deploy was undone.
@@ -145,8 +144,6 @@ class SlotController:
         id_lines: str = "",
     ) -> SlotReply | NoReply:
         settings, member = self.cluster.settings, self.cluster.member(slot.server)
-        # A recovery uses the revision's own allowance, and must not need every server's facts.
-        needs_allowance = action is Actions.start and self.how != "restore"
         order = SlotOrder(
             action=action.__name__,
             how=self.how,
@@ -167,7 +164,7 @@ class SlotController:
             redis_fault=slot.redis_fitness.fault,
             prefixes=slot.prefixes,
             id_lines=id_lines,
-            allowed_ids=" ".join(allowed_ids(self.run)) if needs_allowance else "",
+            allowed_ids=" ".join(settings.accepted_differences),
             keep_releases=settings.keep_releases,
             seconds=seconds,
             migration_lines=LINES,

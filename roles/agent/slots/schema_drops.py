@@ -2,7 +2,7 @@
 
 A candidate's file `drops` has the IDs that its run allows. Once the candidate has passed the health
 checks, the file has only the drops that its JVM has reported. So an allowance outlasts a reboot,
-and ends with the first revision that doesn't need it.
+but not the revision.
 """
 
 import re

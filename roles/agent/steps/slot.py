@@ -53,7 +53,7 @@ from roles.agent.slots.saved_sessions import (
     outcome,
     saved_counts,
 )
-from roles.agent.slots.schema_drops import REFUSAL, allow_drops, is_guarded, refusal_in
+from roles.agent.slots.schema_drops import REFUSAL, allow_drops, refusal_in
 from roles.agent.slots.slot import (
     HostSlot,
     SlotRecord,
@@ -445,9 +445,8 @@ class Actions:
             copy_kept_revision(files, slot.layout, revision, folder, self._new)
             adapt_to_hosts(files, slot.layout, folder, self._redis, address)
             # An old revision's allowance doesn't cover the data that the site has gained since. A
-            # recovery, and the restart of an earlier kit's revision, only start what has just run.
-            is_restart = revision == healthy_revision(files, slot.layout)
-            if self._order.how == "rollback" and (is_guarded(files, folder) or not is_restart):
+            # recovery and a restart only start what has just run.
+            if self._order.how == "rollback" and revision != healthy_revision(files, slot.layout):
                 allow_drops(files, folder, self._order.allowed_ids.split())
         else:
             self._fail(f"start: revision {revision} is missing or incomplete on this server")

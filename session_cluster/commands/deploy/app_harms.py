@@ -30,12 +30,7 @@ from session_cluster.shared.cluster.redis_use import (
 from session_cluster.shared.run.accepted_before import accepted_before
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.run.running_apps import running_apps
-from session_cluster.shared.run.running_drops import (
-    JPA_DROP,
-    DropAtStop,
-    allowed_ids,
-    drops_at_stop,
-)
+from session_cluster.shared.run.running_drops import JPA_DROP, DropAtStop, drops_at_stop
 
 COPY_ADVICE = (
     "To keep the data, copy the database under another name, and set the copy's URL as "
@@ -127,7 +122,7 @@ def _dropped_schema(run: Run, configuration: Configuration) -> Iterator[Harm]:
     drop, running = certain_drop(configuration), drops_at_stop(run, configuration)
     if not drop:
         yield from map(_drop_by_running_release, running)
-    elif JPA_DROP not in allowed_ids(run):
+    else:
         text = drop_error(drop)
         has_old_app = any(run.facts(server).has_old_app for server in run.cluster.app)
         # Turning the property off would lead straight to the running app's drop. An app that the

@@ -7,24 +7,23 @@ from session_cluster.shared.cluster.accepting import difference_id
 from session_cluster.shared.cluster.harms import Harm
 from session_cluster.shared.run.run import Run
 from session_cluster.shared.run.running_apps import restored_app
-from session_cluster.shared.run.running_drops import JPA_DROP, allowed_ids, drops_at_stop
+from session_cluster.shared.run.running_drops import JPA_DROP, drops_at_stop
 
 
 def schema_harms(run: Run) -> Iterator[Harm]:
-    """The IDs are those of a deploy, so a site whose data may be lost accepts that only once."""
+    """The IDs are those of a deploy, so one ID in the inventory serves both commands."""
     jar, configuration = restored_app(run)
     release = run.decision.release
     if jar.unread:
         yield _unread(release, jar.unread)
         return
     if drop := certain_drop(configuration):
-        if JPA_DROP not in allowed_ids(run):
-            yield Harm(
-                f"The rollback would restore {release} with {drop.name}={drop.value}, which drops "
-                f'the app\'s tables when it starts. Deploy that JAR with "{drop.name}": "update" '
-                "instead (--data app_jar=…), or choose another revision with --data release=NAME.",
-                JPA_DROP,
-            )
+        yield Harm(
+            f"The rollback would restore {release} with {drop.name}={drop.value}, which drops the "
+            f'app\'s tables when it starts. Deploy that JAR with "{drop.name}": "update" instead '
+            "(--data app_jar=…), or choose another revision with --data release=NAME.",
+            JPA_DROP,
+        )
         return
     for app, setting in drops_at_stop(run, configuration):
         if not setting:

@@ -34,7 +34,7 @@ from session_cluster.features.migrations.stored import (
 )
 from session_cluster.features.migrations.verdicts import ANY_RELEASE, Verdict
 from session_cluster.shared.run.run import Run
-from session_cluster.shared.run.running_drops import JPA_DROP, allowed_ids, drops_at_stop
+from session_cluster.shared.run.running_drops import JPA_DROP, drops_at_stop
 
 Method = Literal["", "compatible", "breaking"]
 Setting = Literal["auto", "compatible", "breaking"]
@@ -165,7 +165,7 @@ def _of_deploy(run: Run, artifact: Artifact, replaced: dict[str, Member]) -> Cha
     changes = compare(desired, [read_list(run, s, name, desired) for name, s in replaced.items()])
     configuration = Configuration(artifact, run.settings, run.decision.secrets)
     # Without the allowance, the new JVM would stop instead, so the old one can keep serving.
-    drops_at_start = schema_drop(configuration) and JPA_DROP in allowed_ids(run)
+    drops_at_start = schema_drop(configuration) and JPA_DROP in run.settings.accepted_differences
     if drops_at_start or any(each.setting for each in drops_at_stop(run, configuration)):
         return replace(changes, drops_schema=True, method="breaking")
     if all(run.facts(server).release == run.decision.release for server in replaced.values()):

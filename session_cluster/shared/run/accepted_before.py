@@ -1,7 +1,7 @@
 """Keeps accepted IDs on the app servers, so that a lasting harm is asked for only once.
 
 A lasting harm is a state of the site, such as a folder that its servers don't share. A harm that
-each run causes anew, such as unreadable sessions, needs its ID in each run.
+each run causes anew, such as a dropped schema, needs its ID in each run.
 """
 
 from functools import cache

@@ -1,4 +1,4 @@
-"""Finds the running releases' accepted drops of the schema, and the drops at their stop."""
+"""Finds the running releases that drop the schema when they stop."""
 
 from typing import NamedTuple
 
@@ -20,13 +20,6 @@ class DropAtStop(NamedTuple):
 
     app: RunningApp
     setting: str
-
-
-def allowed_ids(run: Run) -> list[str]:
-    """Return the IDs in `accept_differences`, and those of the drops that the site already has."""
-    active = (run.facts(server).slot("active") for server in run.cluster.app)
-    running = (drop.id for slot in active for drop in slot.drops)
-    return list(dict.fromkeys([*run.settings.accepted_differences, *running]))
 
 
 def drops_at_stop(run: Run, desired: Configuration) -> list[DropAtStop]:

@@ -90,12 +90,11 @@ def test_dropped_schema_is_refused_until_it_is_turned_off_or_accepted_for_good(s
     assert not site.refusal(f"{SHOP}{AUTO}=create-drop\nnext=release", **accepted(refusal))
 
 
-def test_drop_that_the_site_already_has_is_not_asked_for_again(site):
+def test_each_release_that_drops_the_rows_needs_the_id(site):
     jar = f"{SHOP}{AUTO}=create"
-    site.runs("sticky", "blue_is_guarded yes", "blue_drops a00000 no spring.sql.init.mode=always")
-    assert site.refusal(jar)
     site.runs("sticky", "blue_is_guarded yes", f"blue_drops {JPA_DROP} no {AUTO}=create")
-    assert not site.refusal(jar) and goal_of(site.run(jar)).migrates == "breaking"
+    assert JPA_DROP in site.refusal(jar)
+    assert goal_of(site.run(jar, accept_differences=JPA_DROP)).migrates == "breaking"
 
 
 def test_old_release_keeps_serving_if_the_new_jvm_may_refuse_to_start(site):

@@ -32,10 +32,10 @@ def test_revision_that_drops_at_its_start_is_refused(site, old, cause):
     assert not site.refusal(**site.accepted(refusal))
 
 
-def test_drop_that_the_running_revision_has_is_not_asked_for_again(site):
+def test_drop_needs_its_id_although_the_running_revision_has_it_too(site):
     site.has_deployed(*(Stored(name, jar=jar(f"{AUTO}=create")) for name in ("a.1", "b.1")))
     site.all_facts["app1"] += ["blue_is_guarded yes", f"blue_drops {JPA_DROP} no {AUTO}=create"]
-    assert not site.refusal()
+    assert JPA_DROP in site.refusal()
 
 
 def test_todays_secrets_count_for_the_restored_revision(site):
