@@ -100,6 +100,17 @@ def reported_cookie(files: Files, slot: HostSlot) -> str:
     return name if COOKIE_NAME.fullmatch(name) else ""
 
 
+def unusable_cookie(files: Files, slot: HostSlot) -> str:
+    """Return an error message if nginx can't route by the JVM's session cookie."""
+    name = dict(_lines(files, slot)).get("cookie")
+    if name is None or COOKIE_NAME.fullmatch(name):
+        return ""
+    return (
+        f"readiness: the app's session cookie is named {name}, but nginx needs a name with only "
+        "letters, digits and . _ -. Change server.servlet.session.cookie.name."
+    )
+
+
 def reported_cookie_scope(files: Files, slot: HostSlot) -> str:
     return dict(_lines(files, slot)).get("cookiescope", "")
 

@@ -33,6 +33,7 @@ from roles.agent.slots.description import (
     has_library,
     read_description,
     reported_cookie,
+    unusable_cookie,
 )
 from roles.agent.slots.layout import Layout
 from roles.agent.slots.move_order import Moved
@@ -465,6 +466,7 @@ class Actions:
         # A rollback or a recovery must be able to start any revision that has run before.
         if not failure and self._order.how == "deploy":
             failure = unusable_start_page(machine.files, candidate)
+            failure = failure or unusable_cookie(machine.files, candidate)
             failure = failure or unguarded_actuator(machine.files, candidate)
         ready = machine.clock.now()
         if machine.files.exists(f"{candidate.files}/migrations"):

@@ -72,9 +72,10 @@ def test_readiness_follows_actuator_to_the_reported_path(host):
         ("actuator :{port}/a?b", "management.endpoints.web.base-path"),
         ("actuator :9090/actuator", "readiness_port"),
         ("startpage /caf?/", "server.servlet.context-path"),
+        ("cookie shop$id", "server.servlet.session.cookie.name"),
     ],
 )
-def test_place_that_nginx_cannot_follow_fails_the_start_and_names_the_setting(path, lines, setting):
+def test_value_that_nginx_cannot_follow_fails_the_start_and_names_the_setting(path, lines, setting):
     assert setting in failure(start(200, f"ready 1\n{lines}\n", path, host=""))
 
 

@@ -11,7 +11,7 @@ import org.springframework.util.ClassUtils;
 import sessioncluster.library.slot.Description;
 import sessioncluster.library.support.Tasks;
 
-/** Finds an app's web server, session store, Actuator and migrations among its beans. */
+/** Finds an app's web server, session store, Actuator, migrations and Quartz among its beans. */
 final class ComponentFinder {
 
     private static final List<String> SERVERS = List.of("Tomcat", "Undertow", "Jetty", "Netty");
@@ -26,6 +26,7 @@ final class ComponentFinder {
     private final Predicate<Object> isFlyway = isA("org.flywaydb.core.Flyway");
     private final Predicate<Object> isLiquibase = isA("liquibase.integration.spring.SpringLiquibase")
             .or(isA("liquibase.integration.spring.MultiTenantSpringLiquibase"));
+    private final Predicate<Object> isQuartz = isA("org.springframework.scheduling.quartz.SchedulerFactoryBean");
 
     private final Description description;
     private final Environment environment;
@@ -64,6 +65,8 @@ final class ComponentFinder {
             }
         } else if (isLiquibase.test(bean) && (Boolean) field(bean, "shouldRun")) {
             description.addMigrations("liquibase", (String) call(bean, "getChangeLog"));
+        } else if (isQuartz.test(bean) && !(Boolean) call(call(call(bean, "getScheduler"), "getMetaData"), "isJobStoreClustered")) {
+            description.addUnlockedJob("Quartz's jobs");
         }
     }
 
