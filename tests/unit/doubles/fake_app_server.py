@@ -106,6 +106,7 @@ class FakeAppServer:
                     "prefixes",
                     "families",
                     "id_lines",
+                    "allowed_ids",
                 ),
                 "",
             ),
@@ -213,7 +214,7 @@ class FakeAppServer:
         release = (folder / "release").read_text().strip()
         files = {file.name for file in folder.iterdir()}
         settings = {"environment", "properties", "unit", "journey"}
-        assert files == settings | {"release", "fingerprint", "cookie"}
+        assert files == settings | {"release", "fingerprint", "cookie", "reported"}
         assert (folder / "properties").read_text() == f"# of {release}\n"
         parts = [
             sha256((folder / name).read_bytes()).hexdigest()

@@ -4,6 +4,7 @@ import fcntl
 import os
 import sqlite3
 from contextlib import closing
+from subprocess import PIPE, Popen
 from unittest.mock import Mock
 
 import pytest
@@ -78,8 +79,9 @@ def test_deleted_file_is_not_shared(found):
 
 
 def test_log_of_an_existing_user_is_noticed_anywhere(found):
-    with open("home/app.log", "ab"):
-        assert found(user="ubuntu") == ("", "home/app.log")
+    # This process won't do, because its own output may go to a log.
+    with open("home/app.log", "ab") as log, Popen("cat", stdin=PIPE, stdout=log, stderr=log) as app:
+        assert found(app.pid, user="ubuntu") == ("", "home/app.log")
 
 
 @pytest.mark.parametrize(

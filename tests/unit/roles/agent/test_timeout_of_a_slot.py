@@ -1,5 +1,6 @@
 """A draining slot keeps the session timeout of its own release."""
 
+from roles.agent.slots.reported import STORED_FILE
 from roles.agent.slots.slot import read_slot
 from tests.unit.doubles.lone_server import LoneServer
 from tests.unit.doubles.tomcat import App
@@ -13,8 +14,8 @@ def test_uncounted_sessions_are_kept_for_the_timeout_of_the_old_release():
     server.visit("blue", 2)
     server.release("green", "new", "sticky")
     server.drain("blue", 9 * HOUR)
-    path = read_slot(server.files, server.layout, "blue").environment
-    server.files.write(path, server.files.text(path) + 'SERVER_SERVLET_SESSION_TIMEOUT="1h"\n')
+    folder = read_slot(server.files, server.layout, "blue").files
+    server.files.write(f"{folder}/{STORED_FILE}", f"timeout {HOUR}\n")
     server.end_run()
     server.wait(10)
     server.kernel.note_request(8080)

@@ -32,7 +32,7 @@ def app(folder: Path, *files: tuple[str, str]) -> str:
 @pytest.mark.parametrize(
     ("files", "data", "message"),
     [
-        ([PROFILES], {}, "app_jar has spring.profiles.active=secure, but the kit would start it"),
+        ([PROFILES], {}, "app_jar runs with the Spring profile secure"),
         ([PROFILES], {"spring_profiles": "prod"}, None),
         ([BOOT, SESSION], {}, None),
         ([BOOT, ACTUATOR], {}, "app_jar has no Spring Session, which stores the sessions in Redis"),
@@ -60,7 +60,7 @@ def test_new_app_that_would_fail_is_refused(
 def test_running_app_is_accepted_with_a_warning(hosts: AnsweringHosts, tmp_path: Path) -> None:
     hosts.all_facts["app1"] = [*FRESH_HOST.splitlines(), "healthy 0123"]
     message = " ".join(announced_app_warnings(hosts.run(app_jar=app(tmp_path, PROFILES))))
-    assert "runs with the profile prod, not with secure" in message
+    assert "spring_profiles=secure" in message
     assert "journey" not in message
 
 

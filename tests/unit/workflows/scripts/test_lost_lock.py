@@ -18,6 +18,7 @@ from tests.unit.workflows.scripts.test_script_variables import NAMES, used
 
 READ_ONLY = {
     "addresses",
+    "ask_spring",
     "connections",
     "entries",
     "files",
