@@ -40,7 +40,7 @@ def app(request, tmp_path_factory):
 
 
 def in_file(folder):
-    return f"--spring.datasource.url=jdbc:h2:file:{folder}/shop;PASSWORD=sesame;USER=me"
+    return f"--spring.datasource.url=jdbc:h2:file:{folder}/shop"
 
 
 def variables(folder, accepted=""):
@@ -66,7 +66,7 @@ def refusal(folder, jar, *options):
 
 
 def test_drops_in_a_module_stop_the_app_until_they_are_accepted(app, tmp_path):
-    reason = refusal(tmp_path, app, MODULE, in_file(tmp_path))
+    reason = refusal(tmp_path, app, MODULE, f"{in_file(tmp_path)};PASSWORD=sesame")
     assert not list(tmp_path.glob("shop.*"))
     for part in (f"{AUTO}=create-drop", "storage.properties", "1-reset.sql", "spring_properties"):
         assert part in reason
