@@ -196,9 +196,15 @@ def test_start_names_the_class_that_it_cannot_load(must_keep_sessions):
     assert server.reply.warnings == (NOT_LOADED,)
 
 
-@pytest.mark.parametrize(("reported", "kept"), [("__Host-desk.id", True), ('a" $host; #', False)])
-def test_cookie_name_outlasts_the_jvm_unless_it_could_break_nginx(reported, kept):
-    server, name = serving(App(cookie=reported)), reported if kept else ""
-    assert (server.reply.cookie == reported) == kept
+def test_cookie_name_outlasts_the_jvm():
+    name = "__Host-desk.id"
+    server = serving(App(cookie=name))
+    assert server.reply.cookie == name
     assert server.do("suspend", "blue") and server.slot("blue").cookie == name
-    assert server.facts().cookie_of.get("old", "") == name
+    assert server.facts().cookie_of["old"] == name
+
+
+def test_restored_release_passes_on_no_cookie_name_that_could_break_nginx():
+    server = serving(App())
+    assert server.start("blue", "old", app=App(cookie='a" $host; #'), how="rollback")
+    assert server.reply.cookie == ""
