@@ -105,7 +105,7 @@ def test_unreachable_host_is_shown_with_error_of_ssh(site: HostKeyServers) -> No
     with site.started("app1") as ports:
         result = site.run(ports, "--add")
     assert result.returncode == 1
-    (row,) = (line for line in result.stdout.splitlines() if "app1" in line)
+    (row,) = (line for line in result.stdout.splitlines() if "app1" in line.split())
     assert "unreachable" in row and "Connection refused" in row
     assert len(site.known_hosts.read_text().splitlines()) == 2
 
