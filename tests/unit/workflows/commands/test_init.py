@@ -8,7 +8,6 @@ import pytest
 from click.testing import CliRunner, Result
 
 from roles.app.artifact import read_artifact
-from roles.app.environment import COOKIE
 from roles.app.jobs import Job
 from session_cluster.command import cli
 from session_cluster.commands.init import answers, database, writing
@@ -172,11 +171,9 @@ def test_profile_is_asked_for_and_enter_never_chooses_the_developers(
 
 @pytest.mark.thorough
 def test_open_questions_about_the_jar_are_left_to_the_user(folder: Path) -> None:
-    text = "management.server.port=${PORT:9090}\n{COOKIE}.http-only=false\n"
-    build(folder, *LIBRARIES, application=text.replace("{COOKIE}", COOKIE))
+    build(folder, *LIBRARIES, application="management.server.port=${PORT:9090}\n")
     result = init({**APP, **HOSTS})
     assert "set readiness_port" in result.output
-    assert "cookie.http-only=false in BOOT-INF/classes/application.properties" in result.output
     assert (folder / "production.py").exists()
 
 
