@@ -16,7 +16,7 @@ from roles.agent.slots.temporary_files import DAY, clean_temporary_files
 from roles.agent.steps import install_slots
 from tests.unit.doubles.lone_server import LoneServer
 
-WORK, DOCBASE = "tomcat.8080.1234567890123456/work/Tomcat", "tomcat-docbase.8080.6543210987654321"
+WORK, DOCBASE = "tomcat.8080.1234567890123456/files/Tomcat", "tomcat-docbase.8080.6543210987654321"
 
 
 def options(server, slot, name):
